@@ -319,8 +319,23 @@ local function default_transitions(set)
     return transitions
 end
 
+-- Without a fence, a stop whose answer is lost leaves nobody serving. So if the login has just failed too, the next
+-- status check decides whether the active node can be reached.
+local function stop_can_be_confirmed(list, set)
+    return function(_, view)
+        local active = view.holder
+        if active and active.serving and active[list.login].last == "failed" then
+            local left = set.every + set.look_deadline - active.fit_for
+            if left > 0 then
+                return false, ("waiting for a status of %s, whose login fails"):format(active.name), left
+            end
+        end
+        return true
+    end
+end
+
 -- Whatever the policy's guards say, nothing moves while the controller is cut off or no node would do better.
-local function restrict_transitions(list, set, transitions)
+local function restrict_transitions(list, set, transitions, has_fence)
     local shared, way = concat(list.shared_requirements), {}
     for name in pairs(list.probes) do
         shared[#shared + 1] = (name == "gateway" or name == "disk") and name or nil
@@ -340,6 +355,9 @@ local function restrict_transitions(list, set, transitions)
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * set.heartbeat } or nil)
     local conditions = { FailingOver = { move_helps, requirements.allow_move(list), not_isolated },
         FailingBack = { requirements.allow_move(list), not_isolated } }
+    if list.login and not has_fence then
+        table.insert(conditions.FailingOver, stop_can_be_confirmed(list, set))
+    end
     for _, transition in ipairs(transitions) do
         if type(transition) == "table" and conditions[transition.to] and type(transition.when) == "function" then
             transition.when = guards.all(transition.when, table.unpack(conditions[transition.to]))
@@ -449,7 +467,8 @@ function defaults.complete(spec, host)
         check_services(list)
         items = complete_remediation(list, set, spec.remediation)
         spec.health = spec.health or default_health(list, merge({}, spec.probes or {}), spec.warn_only or {})
-        spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set))
+        spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set),
+            (spec.unconfirmed or set.unconfirmed) == "fence")
         spec.fence = spec.fence or { hook "fence" }
         spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
     end
