@@ -188,6 +188,9 @@ static void describe_other(
     } else if (now->holder == p->self) {
         s->clear = n->belief != GROUP_MAY_RUN || (now->target == p->self && node == p->passed_by);
         s->seen = n->alive && s->clear;
+        /* A takeover waits until the peer has stopped its instance, or reports that it can't. */
+        now->unsure = now->unsure ||
+                      (!s->clear && now->target == p->self && p->hold[node] == GROUP_HOLD_NONE);
         s->lacks =
             lacks ||
             peer_admit(g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
