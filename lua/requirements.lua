@@ -65,6 +65,19 @@ function requirements.find_outage(list, names)
     return why, seconds
 end
 
+--- What is left of a recovery that began before this policy was loaded. The engine does not journal its own timer.
+---@param list ResourceList
+---@return number seconds  0: there is none
+function requirements.inherited_recovery(list)
+    local inherited, seconds = list:start_record().inherited, 0
+    for _, name in ipairs(list.shared_requirements) do
+        if inherited[name] then
+            seconds = math.max(seconds, math.min(inherited[name], list.loaded_at + RECOVERY) - now())
+        end
+    end
+    return seconds
+end
+
 --- A guard that is false while requirements.find_outage finds one, unless there is no active node to stop.
 ---@param list ResourceList
 ---@return Guard

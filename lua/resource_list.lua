@@ -4,6 +4,7 @@
 -- status checks have found.
 
 local remote         = require "remote"
+local requirements   = require "requirements"
 local resource       = require "resource"
 local shutdown       = require "shutdown"
 local start_record   = require "start_record"
@@ -371,7 +372,8 @@ function List:status(node, periodic)
         self:queue_added(node, statuses)
     end
     self:apply_unknown_ports(statuses)
-    local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0 }
+    local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0,
+        requirements.inherited_recovery(self) }
     for i in ipairs(self) do
         local status = statuses[i]
         if began >= self.seen[node].changed_at then -- Otherwise a command has overtaken this answer.

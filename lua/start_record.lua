@@ -24,6 +24,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@field passed table<string, integer>  the hash of each probe that has passed on some node
 ---@field recovery_ends table<string, number>  by requirement, as of now(); math.huge while it fails on all nodes
 ---@field outages table<string, integer|true>  the same as it is saved: a wall time, or true
+---@field inherited table<string, number>  `recovery_ends` as the previous policy has left it
 local Record = {}
 Record.__index = Record
 
@@ -76,6 +77,7 @@ function Record:restore(saved)
     for name, ends in pairs(saved.outages) do
         if self.list.probes[name] then
             self.outages[name], self.recovery_ends[name] = ends, ends == true and math.huge or now() + ends - wall()
+            self.inherited[name] = self.recovery_ends[name]
         end
     end
     for name, hash in pairs(saved.passed) do
@@ -96,7 +98,7 @@ end
 ---@return StartRecord
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
-        changed = {}, recovery_ends = {}, outages = {} }, Record)
+        changed = {}, recovery_ends = {}, outages = {}, inherited = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode(text))

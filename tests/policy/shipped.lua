@@ -15,7 +15,7 @@ local function load_policy(file, options)
     host.node "server02"
     local spec = host.load("policies/" .. file)
     local list = host.require "defaults".complete(spec, { changed = function() end, ask = function() end })
-    local record = { old = {}, recovery_ends = {} }
+    local record = { old = {}, recovery_ends = {}, inherited = {} }
     function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
     list.start_record, list.has_passed = function() return record end, function() return true end
     return host, spec, list

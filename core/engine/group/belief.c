@@ -258,6 +258,9 @@ static void read_answer(
     n->shutting_down = status->stopped_at_shutdown;
     n->has_share = status->has_share;
     n->met = true;
+    if (status->recovery_ms > 0 && g->recovery_ms == 0) {
+        g->recovery_ms = g->now_ms + status->recovery_ms;
+    }
     SET_TEXT(n->listener, status->listener);
     for (int i = 0; i < g->rules.n_resources; i++) {
         read_resource(g, node, i, status->resource[i]);

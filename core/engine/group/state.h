@@ -49,7 +49,8 @@ struct group_status {
     /* The node has run the whole stop list by itself, at its shutdown, and has synced the shares.
      */
     bool stopped_at_shutdown;
-    bool has_share; /* its resources write to a share, which a stop has to sync */
+    bool has_share;      /* its resources write to a share, which a stop has to sync */
+    int64_t recovery_ms; /* what is left of a recovery from before the restart: see struct group */
     char listener[GROUP_TEXT_MAX / 2]; /* a process of no resource on a resource's port; "": none */
     struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* [rules.n_resources] are valid */
 };

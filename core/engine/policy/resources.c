@@ -5,7 +5,7 @@
 #include <lauxlib.h>
 #include <stdio.h>
 
-#define STATUS_HEAD   4 /* boot, stopped at shutdown, listener, has a share */
+#define STATUS_HEAD   5 /* boot, stopped at shutdown, listener, has a share, recovery */
 #define STATUS_FIELDS 6 /* of a resource: state, restarts, two timeouts, detail, by probe */
 
 /* [-0, +0] MAY_THROW */
@@ -99,6 +99,7 @@ bool resources_read_status(lua_State *L, int index, struct group_status *status)
     copy_item(L, index, 1, status->boot, sizeof status->boot);
     status->stopped_at_shutdown = read_flag(L, index, 2);
     status->has_share = read_flag(L, index, 4);
+    status->recovery_ms = (int64_t)(read_number(L, index, 5, 1e7) * 1000);
     copy_item(L, index, 3, status->listener, sizeof status->listener);
     for (int i = 0; i < host_policy(L)->table.rules.n_resources; i++) {
         struct group_resource_status *one = &status->resource[i];

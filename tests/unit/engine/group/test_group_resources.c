@@ -476,6 +476,16 @@ TEST_EACH(nothing_is_stopped_or_fenced_until_two_minutes_after_a_requirement_fai
     ck_assert(story_serves(&s, 1));
 }
 
+TEST(a_status_restores_a_recovery_from_before_a_restart)
+{
+    s.recovery_ms = 100000;
+    story_set_resource(&s, 0, DB, FAILED);
+    story_pass(&s, 99000);
+    story_expect_steps(&s, "");
+    story_pass(&s, 10000);
+    ck_assert(story_serves(&s, 0) || story_serves(&s, 1));
+}
+
 TEST(a_remediation_on_a_standby_gives_way_to_a_repair_of_the_active_node)
 {
     s.step_ms = 9000;
