@@ -236,11 +236,13 @@ end
 ---@param ports? integer[]  with this list, which may be empty, the request also asks for the boot of the node
 ---@return fun(node: Node, reuse_since: number?): NodeStatus?, string?
 function resource.status_checker(list, ports)
-    local items, item_of = {}, {}
+    local items, item_of, addresses, is_watched = {}, {}, {}, {}
     for i, r in ipairs(list) do
         if type(r.status) == "table" and r.status.command then
             items[#items + 1] = { command = r.status.command, share = r.status.share, thing = r.thing }
             item_of[i] = #items
+        elseif type(r.status) == "table" and r.status.address and r.status.interface then
+            addresses[#addresses + 1], is_watched[i] = r.status, true
         end
     end
     local n_commands = #items
@@ -248,7 +250,7 @@ function resource.status_checker(list, ports)
         items[#items + 1] = { port = port }
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    local request_batch = status_cache.new(items, list[1].login)
+    local request_batch = status_cache.new(items, list[1].login, addresses)
     return function(node, reuse_since)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
@@ -262,6 +264,11 @@ function resource.status_checker(list, ports)
             local why
             if item_of[i] then
                 statuses[i] = parse_status(r, answer[item_of[i]] or "no output")
+            elseif is_watched[i] and answer and node.transport == "ssh" then
+                if not answer[r] then -- It is kept with the answer, and repeated with it.
+                    answer[r], why = request_single_status(r, node)
+                end
+                statuses[i] = answer[r] and copy(answer[r])
             else
                 statuses[i], why = request_single_status(r, node)
             end

@@ -9,7 +9,7 @@ local status_request = require "status_request"
 local status_cache = {}
 
 -- Returns nil if a fingerprint can't stand for this answer. A listener matters only beside a stopped resource.
-local function build_command(items, answer)
+local function build_command(items, answer, addresses)
     local command, all_run = { "baton:fingerprint" }, true
     for i, item in ipairs(items) do
         if item.command then
@@ -25,15 +25,22 @@ local function build_command(items, answer)
             command[#command + 1] = "port=" .. item.port
         end
     end
-    return #command > 1 and command or nil
+    if #command == 1 then
+        return nil
+    end
+    for _, status in ipairs(addresses) do
+        command[#command + 1] = ("ip=%s@%s"):format(status.address:match "^[^/]+", status.interface)
+    end
+    return command
 end
 
 --- Make a function that sends the status request for these items to a node, and waits. That function may repeat an
 --- answer that was requested after the time `reuse_since`. It returns the lines of each item, or nil and the result.
 ---@param items StatusItem[]  the commands come first
 ---@param login? table  as of status_request.build; an answer with it must not be reused
+---@param addresses { address: string, interface: string }[]  over ssh, no answer is repeated if one comes or goes
 ---@return fun(node: Node, timeout: number, reuse_since: number?): table<integer, string>?, Result?
-function status_cache.new(items, login)
+function status_cache.new(items, login, addresses)
     local requests, cached = {}, {}
     return function(node, timeout, reuse_since)
         local last, began, fingerprint = cached[node], now(), nil
@@ -55,7 +62,7 @@ function status_cache.new(items, login)
             return nil, result
         end
         local answer = status_request.split(result.out)
-        local command = build_command(items, answer)
+        local command = build_command(items, answer, node.transport == "ssh" and addresses or {})
         cached[node] = command and { command = command, answer = answer, fingerprint = fingerprint, at = began }
         return answer
     end

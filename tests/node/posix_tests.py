@@ -225,16 +225,20 @@ def test_addresses(shell):
 def test_the_fingerprint_shows_units_processes_and_listeners(shell):
     session, process = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'}), subprocess.Popen(['sleep', '60'])
     command, listener = words('baton:fingerprint', f'pid={process.pid}', 'port=7001'), socket.socket()
+    command += words('ip=10.9.0.77@baton-a')
+    address = lambda operation: session.request(words(operation, '10.9.0.77/32', 'baton-a'), verb='address')
     equal(session.request(command).code, 1)
     os.makedirs('/run/systemd/units')
     for change in (lambda: os.symlink('1', '/run/systemd/units/invocation:a.service'),
                    lambda: os.mkdir('/run/systemd/generator'), lambda: (process.kill(), process.wait()),
-                   lambda: (listener.bind(('127.0.0.1', 7001)), listener.listen()), listener.close):
+                   lambda: (listener.bind(('127.0.0.1', 7001)), listener.listen()), listener.close,
+                   lambda: address('add'), lambda: address('delete')):
         wait_for(lambda: session.request(command).out == session.request(command).out)
         before = session.request(command)
         change()
         after = session.request(command)
         assert before.code == after.code == 0 and before.out != after.out, (before, after)
+    equal(session.request(words('baton:fingerprint', 'ip=::1\nlink show@lo')).code, 1)
     shutil.rmtree('/run/systemd')
 
 

@@ -286,8 +286,8 @@ announce_by_tools() {
 
 # Reads lines of "INTERFACE ADDRESS", and announces each address for four seconds.
 run_announcer() {
-    { perl -e "${neighbours?}" announce || cat; } | while read -r interface address; do
-        announce_by_tools "$interface" "$address" &
+    { perl -e "${neighbours?}" announce || cat; } | while read -r device ip; do
+        announce_by_tools "$device" "$ip" &
     done
 }
 
@@ -496,16 +496,28 @@ read_listeners() {
     listeners=$(ss -Hltn) && listed_for="$1 $sockets $sockets6"
 }
 
-# read_fingerprint [pid=N | port=N]…: the built-in command baton:fingerprint, for status_cache.lua.
-# $output changes with the generation, when one of the processes ends, and when a listener on one of
-# the ports comes or goes. On an idle node this starts no process.
+# add_address_state ADDRESS INTERFACE: appends to $output. A restricted key allows any fingerprint, so
+# nothing but an address may reach `ip -batch`.
+add_address_state() {
+    case $1 in '' | *[!0-9a-fA-F.:]*) return 1 ;; esac
+    case $2 in */*) return 1 ;; esac
+    [ -n "$helpers" ] || start_address_helpers
+    address=$1 interface=$2 before=$output
+    check_present
+    case $? in 0 | 3) output="$before ip=$output" ;; *) return 1 ;; esac
+}
+
+# read_fingerprint [pid=N | port=N | ip=ADDRESS@INTERFACE]…: the built-in command baton:fingerprint,
+# for status_cache.lua. $output changes with the generation, when one of the processes ends, and when a
+# listener, an address or its interface comes or goes. On an idle node this starts no process.
 read_fingerprint() {
     read_generation || return
     case $* in *port=*) read_listeners "$output" || return ;; esac
     for word; do
         number=${word#*=} rest=$listeners
-        is_number "$number" || return
+        [ "${word%%=*}" = ip ] || is_number "$number" || return
         case $word in
+        ip=*) add_address_state "${number%%@*}" "${number#*@}" || return ;;
         pid=*) [ -e "/proc/$number" ] || output="$output $word" ;;
         port=*)
             while case $rest in *":$number "*) ;; *) false ;; esac; do
