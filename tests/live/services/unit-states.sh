@@ -99,3 +99,8 @@ run_scripts shutdown/prepare.sh handover true
 check "also with a new unit" prints ^running run_scripts shutdown/status.sh handover
 on_server systemctl isolate default.target
 check "the unit outlives systemctl isolate" on_server systemctl is-active handover
+
+STUCK='resources="2 1" name_2=db timeout_2=0 timeout_1=0; stop_2() { :; }; kill_2() { :; }
+status_2() { echo failed: a process is left; }; stop_1() { echo unmounted; }'
+check "the stop list of a shutdown halts at a process that survives the kill" prints '^db: failed: a process is left$' \
+    on_server sh -c "$STUCK; $(cat "$LAB_ROOT"/lua/scripts/{stop_list/run,shutdown/stop}.sh)"
