@@ -35,6 +35,7 @@ function commands.new(options)
         local init = "service " .. commands.quote(options.init)
         -- LSB: 1 and 2 say that it is dead and has left a file behind.
         lines = { start = init .. " start", stop = init .. " stop",
+            kill = "[ -d /run/systemd/system ] || " .. init .. " stop", -- init.sh has stopped the unit already
             status = init .. " status; case $? in 0) ;; 1 | 2 | 3) exit 3 ;; *) exit 4 ;; esac" }
     end
     local name = options.name or options.init or group.name
@@ -54,7 +55,7 @@ function commands.new(options)
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = remote.shell(START, unit, lines.start, lines.status),
         stop = remote.shell(STOP, unit, lines.stop, lines.status),
-        kill = with_init_unit("kill", KILL, unit, options.kill or lines.stop, lines.status),
+        kill = with_init_unit("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
         status = with_init_unit("status", STATUS, unit, lines.status),
     }, options)
 end
