@@ -1,5 +1,6 @@
 # shellcheck shell=sh
 # Prints whether a process listens on the TCP port $1, at a wildcard address or at one of the addresses in $2.
+# At any other address it may be another group's service, and counts only if a login or cron has started it.
 # With -p in $3 it names the process, which takes much longer.
 
 # Prints the listeners as ss does. The kernel writes each 32 bits of an address in its own byte order, so both orders
@@ -25,7 +26,9 @@ while read -r _ _ _ local _ process; do
     *)
         # $2 may have a host name, or another spelling of an IPv6 address.
         # shellcheck disable=SC2086
-        timeout 1 getent ahosts $2 | cut -d ' ' -f 1 | grep -Fxq -- "$address" || continue
+        timeout 1 getent ahosts $2 | cut -d ' ' -f 1 | grep -Fxq -- "$address" ||
+            ss -Hltn --cgroup "sport = :$1" 2>/dev/null | grep -F " $local " |
+            grep -Eq 'cgroup:.*/(session-[^/]*[.]scope|(sshd?|crond?)(@[^/]*)?[.]service) *$' || continue
         ;;
     esac
     case $process in

@@ -82,6 +82,9 @@ on_server sh -c "echo $(lab_address server01) java.test >>/etc/hosts"
 check "also if the node is configured by name" prints ^running run_scripts linux/listeners.sh 8080 java.test
 check "a listener at another address is ignored" prints ^stopped run_scripts linux/listeners.sh 8080 192.0.2.1
 
+on_server sh -c "systemd-run -q --scope --unit session-99 python3 -m http.server -b $(lab_address server01) 8083 >/dev/null 2>&1 &"
+check "unless a person has started it" wait_for 60 prints ^running run_scripts linux/listeners.sh 8083 192.0.2.1
+
 write_unit four.socket '[Socket]' "ListenStream=$(lab_address server01):8081" Service=job.service
 on_server sh -c 'systemctl start four.socket && ln -s /bin/false /usr/local/bin/ss' || lab_broken "can't break ss"
 for port in 7000 8080 8081; do

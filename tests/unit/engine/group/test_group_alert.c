@@ -145,6 +145,7 @@ TEST(a_pause_a_hold_and_too_many_moves_stand_against_it)
     ck_answer(GROUP_ALERT_WANTED, "failback");
     move_to(0);
     s.group->hold = GROUP_HOLD_UNCONFIRMED;
+    s.group->hold_node = 1;
     is_down(0);
     ck_answer(GROUP_ALERT_REFUSED, "on hold (unconfirmed)");
     s.group->hold = GROUP_HOLD_NONE;
