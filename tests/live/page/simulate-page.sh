@@ -66,6 +66,7 @@ cat >"$work/baton.xml" <<END
   <state directory="state"/>
   <control socket="control.sock"/>
   <lua directory="$source/lua"/>
+  <hooks directory="$source/tests/scenario/config/hooks"/>
   <group name="mail">
     <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <share path="/srv/mail"/>
@@ -102,6 +103,8 @@ simulate "$work/lunch.lua" --json --html "$work/lunch.html"
 cp "$work/out" "$work/lunch.json"
 simulate "$work/day.lua" "$work/lunch.lua" --html "$work/both.html"
 ok "pages are written" [ -s "$work/lunch.html" -a -s "$work/both.html" ]
+ok "the first run is a failover and a failback, not a fence that is retried" \
+    jq -e '.scenarios[0].outages | length == 2 and all(.to_ms - .from_ms < 30000)' "$work/lunch.json"
 [ $failed -eq 0 ] || cat "$work/err"
 
 # ---- as it is ------------------------------------------------------------------------------
