@@ -198,7 +198,7 @@ sentence() {
         return
     fi
     case ${BATON_EVENT:-} in
-    down) what="DOWN: clients get no answer" ;;
+    down) what="DOWN: the service fails or does not answer" ;;
     up) what="up again" ;;
     failover) what="failover begins" ;;
     failback) what="failback begins" ;;
@@ -206,13 +206,13 @@ sentence() {
     cancelled) what="move cancelled, the active node is unchanged" ;;
     failed) what="move FAILED" ;;
     unexpected-instance)
-        what="a node serves WITHOUT THE BATON and is stopped"
-        ! is_over || what="the node that served without the baton is stopped"
+        what="an UNEXPECTED INSTANCE runs, and is being stopped"
+        ! is_over || what="the unexpected instance is stopped"
         ;;
     remediation)
-        what="a remedy is tried"
-        ! is_over || what="a remedy is done"
-        case ${BATON_WHY:-} in *" on ${BATON_NODE:-} begins: "*) ;; *" failed: "*) what="a remedy FAILED" ;; esac
+        what="a repair begins"
+        ! is_over || what="a repair is done"
+        case ${BATON_WHY:-} in *" on ${BATON_NODE:-} begins: "*) ;; *" failed: "*) what="a repair FAILED" ;; esac
         ;;
     blocked) what="BLOCKED: no move until somebody decides" ;;
     paused) what="paused" ;;
@@ -233,7 +233,12 @@ sentence() {
     *) what=${BATON_EVENT:-no event} ;;
     esac
     ! is_test || what="TEST, nothing has happened: $what"
-    one_line "${BATON_GROUP:-?}: $what${BATON_NODE:+, node $BATON_NODE}" 160
+    where=${BATON_NODE:+, node $BATON_NODE}
+    if [ "${BATON_EVENT:-}" != up ] && [ -n "${BATON_OLD_NODE:-}" ] &&
+        [ "${BATON_NEW_NODE:-$BATON_OLD_NODE}" != "$BATON_OLD_NODE" ]; then
+        where=", from $BATON_OLD_NODE to $BATON_NEW_NODE"
+    fi
+    one_line "${BATON_GROUP:-?}: $what$where" 160
 }
 
 when() { printf '%s' "${BATON_TIME:-$(date -u +%Y-%m-%dT%H:%M:%SZ)}"; }

@@ -82,8 +82,7 @@ static void replace_state(struct verdict *verdict, const char *state)
 
 /* ---- Causes ---------------------------------------------------------------------------------- */
 
-/* Adds the error of the last failed start on `node`. Returns false if there is none. */
-static bool add_start_failure(const json_t *node, struct verdict *verdict)
+bool verdict_add_start_failure(const json_t *node, struct verdict *verdict)
 {
     const json_t *failure = json_object_get(node, "start_failure");
 
@@ -110,7 +109,7 @@ static void add_last_start_failure(const json_t *group, struct verdict *verdict)
             last = node;
         }
     }
-    add_start_failure(last, verdict);
+    verdict_add_start_failure(last, verdict);
 }
 
 /* Adds what the group has been waiting for. */
@@ -140,7 +139,7 @@ static void say_trouble(const json_t *group, const json_t *node, struct verdict 
         SAY(verdict->text, "%s.", text_of(group, "serves_why"));
     } else if (is(node, "status", "unknown") && count > 0 && !is_set(node, "answers")) {
         SAY(verdict->text, "%s does not answer.", name);
-    } else if (count == 0 && add_start_failure(node, verdict)) {
+    } else if (count == 0 && verdict_add_start_failure(node, verdict)) {
         return;
     } else if (is(probe, "last", "ok")) {
         SAY(verdict->text, "On %s, %s had failed, and has just passed again.", name, failed);

@@ -11,6 +11,9 @@
 void verdict_say(char *text, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Adds the error of the last failed start on `node`. Returns false if there is none. */
+bool verdict_add_start_failure(const json_t *node, struct verdict *verdict);
+
 /* Says what endangers the next failover, and returns true; false if nothing does. */
 bool verdict_judge_risks(const json_t *group, struct verdict *verdict);
 

@@ -3,7 +3,8 @@
 
 #include "base/date.h"
 
-#define UNSEEN_MS 60000 /* so long a look may fail before somebody is told */
+#define UNSEEN_MS 60000  /* so long a look may fail before somebody is told */
+#define RECENT_MS 900000 /* as in the Prometheus rule BatonStartFailed */
 
 /* A node that answers its probes, and all the same can't be confirmed out when something moves. */
 static bool judge_looks(const json_t *group, struct verdict *verdict)
@@ -66,10 +67,32 @@ static bool judge_fitness(const json_t *group, struct verdict *verdict)
     return false;
 }
 
+/* The probes of a standby pass although the service could not be started there. */
+static bool judge_failed_starts(const json_t *group, struct verdict *verdict)
+{
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        const json_t *failure = json_object_get(node, "start_failure");
+
+        if (json_is_object(failure) && number_of(failure, "age_ms") < RECENT_MS) {
+            verdict->level = VERDICT_WARNING;
+            SAY(verdict->text, "A failover may fail.");
+            verdict_add_start_failure(node, verdict);
+            SAY(verdict->advice, "Repair %s. To test it: baton drill %s", text_of(node, "name"),
+                text_of(group, "name"));
+            return true;
+        }
+    }
+    return false;
+}
+
 bool verdict_judge_risks(const json_t *group, struct verdict *verdict)
 {
     return judge_looks(group, verdict) || judge_readiness(group, verdict) ||
-           judge_fitness(group, verdict);
+           judge_fitness(group, verdict) || judge_failed_starts(group, verdict);
 }
 
 /* It is added to any other finding: a pause may last for weeks and must not hide it, and a

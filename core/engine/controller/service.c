@@ -73,7 +73,9 @@ static void check_probe(const struct controller *c, int probe, struct controller
     const char *kind = rules->needed ? "requirement" : "probe";
     bool overdue = overdue_ms(c, service->node, probe) >= OVERDUE_MS;
 
-    if (health->last == GROUP_FAIL && (health->status != GROUP_OK || overdue)) {
+    if (health->status == GROUP_FAIL
+            ? health->last != GROUP_OK
+            : health->last == GROUP_FAIL && (health->status != GROUP_OK || overdue)) {
         /* If the node stays Active, the policy knows that the probe may be wrong. */
         bool counts = health->status == GROUP_FAIL && (rules->needed || n->state != FSM_ACTIVE);
         bool reached = !n->managed || (!n->stranger && n->heard_ms >= health->since_ms &&
@@ -112,8 +114,8 @@ static void check_probes(
     }
 }
 
-/* These probes of lua/defaults.lua test the path to the floating address and the node's own disk.
- * Clients may have another path, and the service may not need that disk. */
+/* These probes of lua/defaults.lua test the paths to the node and to its floating address, and the
+ * node's own disk. Clients may have another path, and the service may not need that disk. */
 static void check_indirect_probes(const struct group *g, struct controller_service *service)
 {
     const struct group_node *n = &g->node[service->node];
@@ -122,8 +124,8 @@ static void check_indirect_probes(const struct group *g, struct controller_servi
         const char *name = g->rules.probe[i].name;
 
         if (n->health[i].status == GROUP_FAIL && n->health[i].last == GROUP_FAIL &&
-            (strcmp(name, CONTROLLER_ANNOUNCED) == 0 || strcmp(name, "clients") == 0 ||
-             strcmp(name, "disk") == 0)) {
+            (g->rules.probe[i].heartbeat || strcmp(name, CONTROLLER_ANNOUNCED) == 0 ||
+             strcmp(name, "clients") == 0 || strcmp(name, "disk") == 0)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the probe %s fails: %s", n->name, name,
                 n->health[i].detail);
@@ -217,7 +219,9 @@ void controller_service(const struct controller *controller, struct controller_s
     if (g->holder >= 0) {
         check_node(controller, g->holder, out);
     } else {
-        *out = (struct controller_service){SERVICE_DOWN, GROUP_NOBODY, "There is no active node"};
+        /* batond pauses a group whose active node was removed from the configuration. */
+        *out = (struct controller_service){g->paused ? SERVICE_UNREACHABLE : SERVICE_DOWN,
+                                           GROUP_NOBODY, "There is no active node"};
     }
     for (int i = 0; i < g->n_nodes && out->level != SERVICE_UP; i++) {
         enum group_answer runs = g->node[i].serving;

@@ -6,7 +6,7 @@ print_journal() {
     invocation=$(systemctl show --value -p InvocationID -- "$1")
     {
         journalctl -q -o cat -n 3 "_SYSTEMD_INVOCATION_ID=${invocation:-none}" | grep . ||
-            journalctl -q -o cat -n 4 --since=-5min -u "$1"
-    } 2>/dev/null | awk 'NF { all = all (all == "" ? "" : " | ") $0 }
+            journalctl -q -o cat -n 4 --since=-5min -u "$1" | grep -v -e '^Starting ' -e '^Failed to start '
+    } 2>/dev/null | awk 'NF { sub(/[.]$/, ""); all = all (all == "" ? "" : " | ") $0 }
         END { print (length(all) > 200 ? substr(all, length(all) - 199) : all); exit all == "" }'
 }

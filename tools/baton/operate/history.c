@@ -27,7 +27,7 @@ static void row_words(const json_t *row, char *text, size_t size)
     char step[96];
 
     text[0] = '\0';
-    if (json_object_get(row, "to") != NULL) {
+    if (text_at(row, "from")[0] != '\0') {
         history_append(text, size, " ", text_at(row, "from"));
         history_append(text, size, " -> ", text_at(row, "to"));
     }

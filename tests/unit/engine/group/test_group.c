@@ -1817,8 +1817,8 @@ TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
     holder_fails("smtp failed 3/3");
     ck_assert_int_eq(story_feed(&s, &remedy, &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text,
-        "an unreachable server may run the service; it must answer again, or you confirm it out");
+        error.text, "an unreachable server may run the service; it must answer again, or you "
+                    "confirm it stopped");
     s.two_served = 0; /* that was done by hand */
     story_end(&s);
 }

@@ -289,7 +289,7 @@ TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it)
     guardians_work(true);
     until(serves(1));
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
-    ck_said(0, "server01 serves without the baton: the holder may still serve");
+    ck_said(0, "server01 serves without the baton: the active node may still serve");
 }
 
 TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
