@@ -146,13 +146,12 @@ static int64_t next_stop_ms(const struct group *g, int node)
     if (n->stop_fails == 0) {
         return 0;
     }
-    if (node != g->holder || !node_is_up(g, node)) {
+    if (node != g->holder || !node_is_well(g, node)) {
         return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
     }
-    return n->stop_failed_ms +
-           hold_backoff_ms(
-               GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
-               node_is_well(g, node) && !facts_lacks(g, node) ? GROUP_DAY_MS : GROUP_AGAIN_MAX_MS);
+    return n->stop_failed_ms + hold_backoff_ms(
+                                   GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
+                                   facts_lacks(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
 }
 
 /* A stop has failed, and the next one is not due yet. */
