@@ -67,11 +67,19 @@ static bool find_conflict(const struct sim *sim, int node, int64_t sent_ms, char
     return at->dirty && !by_hand;
 }
 
+/* Was the start sent under a valid lease, and then suspended with its peer beyond that lease? */
+static bool was_suspended(const struct sim *sim, int node, int64_t sent_ms)
+{
+    const struct sim_guard *guard = &sim->inside->guard[node];
+
+    return guard->woken && sent_ms < guard->resumed_ms;
+}
+
 void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t sent_ms)
 {
     char conflict[SIM_NAME_MAX * 3];
 
-    if (!model_moves(sim, thing)) {
+    if (!model_moves(sim, thing) || was_suspended(sim, node, sent_ms)) {
         return;
     }
     sim->node[node].excused = false;

@@ -222,6 +222,7 @@ void sim_guardian_node_goes_on(struct sim *sim, int node)
     struct sim_guard *guard = guard_of(sim, node);
 
     guard->woken = guard->woken || sim_guardian_overdue(sim, node);
+    guard->resumed_ms = sim->now_ms;
     if (guard->there && !guard->failed) {
         queue_stop_timer(sim, &guard->watchdog);
     }

@@ -226,8 +226,9 @@ struct sim_guard { /* of a node */
     uint8_t stop[SIM_THINGS_MAX];    /* its stop list, as indexes of the node's things */
     uint8_t version[SIM_THINGS_MAX]; /* of the commands of each: see edit_model.c */
     bool killed;                     /* and not armed again since */
-    bool woken;       /* its node went on when it was overdue, and it is not through yet */
-    int64_t until_ms; /* of the node's clock */
+    bool woken;         /* its node went on when it was overdue, and it is not through yet */
+    int64_t resumed_ms; /* when its node last went on */
+    int64_t until_ms;   /* of the node's clock */
     int64_t epoch;
     uint64_t timer;    /* the number of its event; 0: none */
     uint64_t watchdog; /* likewise, of the watchdog */
