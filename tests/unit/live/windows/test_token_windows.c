@@ -308,14 +308,14 @@ TEST(a_newer_order_ends_an_older_one_that_still_runs)
 TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
 {
     order(STOP, 1, false, WORLD_OK);
-    windows_lua(&w, "lab.server01.registry[next(lab.server01.registry)]['1 8 5'] = ''");
+    windows_lua(&w, "lab.server01.registry[next(lab.server01.registry)]['1 12 5'] = ''");
     send_script("Start-Sleep 600", 0, false, race_ends);
     windows_until(&w, "return lab.server01.scripts", "2");
     send_script("Start-Sleep 600", 0, false, race_ends);
     windows_until(&w, "return lab.server01.scripts", "3");
     order("exit 0", 2, true, WORLD_OK);
     ck_assert_str_eq(
-        windows_lua(&w, "return lab.server01.processes[4] and lab.server01.processes[8] and 2"),
+        windows_lua(&w, "return lab.server01.processes[8] and lab.server01.processes[12] and 2"),
         "2");
 }
 

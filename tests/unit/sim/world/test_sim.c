@@ -1528,8 +1528,9 @@ TEST(the_same_seed_tells_the_same_story)
 /* All of it is in the region: taken back, it goes the same way once more. */
 TEST(a_world_in_a_region_can_be_taken_back)
 {
-    size_t size = 1 << 20, used;
-    void *region = aligned_alloc(16, size), *copy = malloc(size);
+    static _Alignas(16) char region[1 << 20]; /* memory_free reads it until the process ends */
+    size_t size = sizeof region, used;
+    void *copy = malloc(size);
     uint64_t digest;
 
     tear_down();
@@ -1547,7 +1548,6 @@ TEST(a_world_in_a_region_can_be_taken_back)
     ck_assert(sim_digest(sim) == digest);
     sim_free(sim);
     memory_use(NULL, 0);
-    free(region);
     free(copy);
     set_up();
 }
