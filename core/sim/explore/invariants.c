@@ -346,6 +346,20 @@ static bool can_be_ordered(const struct player *player, const struct sim *sim, i
             passes(sim, place, SIM_NODE + node));
 }
 
+/* A start beyond its timeout succeeds only after several attempts, which the bound does not cover.
+ */
+static bool starts_in_time(const struct player *player, const struct sim_node *node)
+{
+    for (int i = 0; i < node->n_things; i++) {
+        int64_t ms = node->thing[i].queue_ms + node->thing[i].start_ms;
+
+        if (ms > SLOW_MS && (3 * ms > player->bound_ms || !is_within_timeouts(player, ms))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool person_decides(const struct group *group)
 {
     return group != NULL &&
@@ -367,7 +381,7 @@ int invariants_place(const struct player *player)
     for (i = 0; i < sim->n_nodes; i++) {
         const struct sim_node *n = &sim->node[i];
         bool could = can_be_ordered(player, sim, i) && is_workable(n) && n->share == SIM_SHARE_OK &&
-                     n->jumped_ms == 0 && obeys(n, true) &&
+                     n->jumped_ms == 0 && obeys(n, true) && starts_in_time(player, n) &&
                      passes(sim, SIM_GATEWAY, SIM_NODE + i) && passes(sim, SIM_SHARE, SIM_NODE + i);
 
         for (j = 0; j < sim->n_nodes; j++) {
