@@ -16,7 +16,8 @@ lab_power_off files
 require "status names the share" wait_for 60 lab_headline_has share
 require "status does not say that the service runs" wait_for 30 lab_headline_has DOWN
 require "nothing moves, and nobody is fenced" not wait_for 90 disturbed
-check "hung probes do not pile up" lab_each has_few_more_processes
+# A request that is under way has up to 11 processes. Those of hung probes would stay.
+check "hung probes do not pile up" wait_for 10 lab_each has_few_more_processes
 
 lab_boot files
 require "the client writes again" wait_for 200 lab_client_writes
