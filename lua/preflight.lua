@@ -374,7 +374,8 @@ local function units_of(spec)
     return units
 end
 
-local MAY_KILL = script_file "preflight/may_kill.sh"
+local MAY_KILL = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd/state.sh" .. "\n"
+    .. script_file "preflight/may_kill.sh"
 
 -- A start or a stop needs only the right for the unit itself, so a missing member would show first at a kill.
 local function may_kill(spec)

@@ -198,7 +198,7 @@ endforeach()
 script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
 foreach(name peers/peer-leaves-a-process peers/peer-reboots-with-a-slow-stop peers/peer-runs-outside-its-unit
         failover/reboot-with-a-socket services/status-command-hangs services/init-script-stops-late
-        services/unit-states)
+        services/unit-states services/unit-leftovers)
   script(live/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 script(live/peers/idle.sh LONG BUILDS programs COST 60)

@@ -25,6 +25,7 @@ elif $systemd && { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$uni
     # An init script exits with 1 after a crash.
     echo "failed: it was started, but the status command exits with $code"
 else
-    printf '%s\n' "the status command exits with $code${output:+: $output}" >&2
+    # In one line, so that no line of it is taken for a state.
+    printf '%s\n' "the status command exits with $code${output:+: $output}" | paste -s -d ' ' - >&2
     exit 1
 fi

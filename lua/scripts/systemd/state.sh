@@ -9,6 +9,7 @@ PROPERTIES=Id,LoadState,ActiveState,SubState,Job,Result,Type,RemainAfterExit,NRe
 PROPERTIES=$PROPERTIES,ConsistsOf,TriggeredBy,Wants,Requires,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec
 PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID,BoundBy,PropagatesStopTo,Triggers
 PROPERTIES=$PROPERTIES,ExecMainStatus,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
+PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy
 
 # Sets $value to the property $1 of the unit in $properties.
 get() {
@@ -16,6 +17,12 @@ get() {
     *"$NL$1="*) value=${properties#*"$NL$1="} value=${value%%"$NL"*} ;;
     *) value= ;;
     esac
+}
+
+# As get, for a list of units. systemctl quotes a name that has a backslash, such as db@shop\x2d1.service.
+get_units() {
+    get "$1"
+    case $value in *\"*) value=$(printf '%s\n' "$value" | sed 's/"//g; s/\\\\/\\/g') || exit 1 ;; esac
 }
 
 # Raises $start_timeout and $stop_timeout to those of this unit. systemd prints them as "1min 30s".
@@ -38,10 +45,11 @@ read_timeouts() {
     done
 }
 
-# True if a command has failed after the unit's last start had succeeded.
+# True if a command has failed after the unit's last start had succeeded, and it was not the main process. The ExecStop
+# of a forking unit may be killed together with its daemon.
 has_failed_after_start() {
     get Result
-    case $type:$value in *:exit-code | oneshot:timeout | oneshot:signal) ;; *) return 1 ;; esac
+    case $type:$value in *:exit-code) ;; forking:* | *:success) return 1 ;; esac
     get InactiveExitTimestampMonotonic && began=$value
     get ActiveEnterTimestampMonotonic && [ "$value" -ge "$began" ] && get ExecMainStatus && [ "$value" = 0 ]
 }
@@ -53,10 +61,16 @@ has_failed_to_stop() {
     IFS=$NL
     for line in $properties; do
         case $type:$line in
-        *:ExecStop=*'ignore_errors=yes'*) ;;
-        *:ExecStop=*'code=exited ; status='[1-9]* | oneshot:ExecStop=*'code=killed'*) unset IFS && return 0 ;;
-        # A daemon-reload erases the results of the commands.
-        *:ExecStop=*'code=(null)'*) has_failed_after_start && unset IFS && return 0 ;;
+        *:ExecStop=*) ;;
+        # Beside an ExecStop, it only cleans up.
+        oneshot:ExecStopPost=*) get ExecStop && [ -n "$value" ] && continue ;;
+        *) continue ;;
+        esac
+        case $type:$line in
+        *'ignore_errors=no'*'code=exited ; status='[1-9]* | oneshot:*'code=killed'*) unset IFS && return 0 ;;
+        *'code=exited'*) ;;
+        # It was killed, or a daemon-reload has erased its result.
+        *) has_failed_after_start && unset IFS && return 0 ;;
         esac
     done
     unset IFS
@@ -106,13 +120,39 @@ add_watch() {
     watch="$watch watch=${value:-0}"
 }
 
+is_in() { case " $2 " in *" $1 "*) ;; *) false ;; esac }
+
+# Sets $wanted to the units that start with the one that was read last.
+get_wanted() { get_units Wants && wanted=$value && get_units Requires && wanted="$wanted $value"; }
+
+# True if $1 is a service that systemd stops after the units in $seen, because no other unit wants it.
+stops_when_unneeded() {
+    case $1 in *.service) ;; *) return 1 ;; esac
+    shown=$(systemctl show -p StopWhenUnneeded,WantedBy,RequiredBy,BoundBy -- "$1") || exit 1
+    case $shown in *StopWhenUnneeded=yes*) ;; *) return 1 ;; esac
+    (
+        properties=$NL$shown$NL
+        for key in WantedBy RequiredBy BoundBy; do
+            get_units $key
+            for user in $value; do is_in "$user" "$seen" || exit 1; done
+        done
+    )
+}
+
 # Adds the members and triggers of the unit that was read last to $others.
 add_others() {
     for key in ConsistsOf BoundBy PropagatesStopTo TriggeredBy Triggers; do
-        get $key
+        get_units $key
         for word in $value; do
-            case " $seen " in *" $word "*) ;; *) seen="$seen $word" others="$others $word" ;; esac
+            is_in "$word" "$seen" || seen="$seen $word" others="$others $word"
         done
+    done
+    get_wanted
+    get_units RequiredBy
+    for word in $wanted; do
+        if ! is_in "$word" "$seen" && { is_in "$word" "$value" || stops_when_unneeded "$word"; }; then
+            seen="$seen $word" others="$others $word"
+        fi
     done
 }
 
@@ -148,7 +188,7 @@ read_state() {
     get NRestarts && restarts=${value:-0}
     get LoadState
     [ "$value" = loaded ] || [ "$state" != stopped ] || unready=' unready' detail="the unit $id is $value"
-    case $id:$sub in *.target:* | *:exited) get Wants && needed=$value && get Requires && needed="$needed $value" ;; esac
+    case $id:$sub in *.target:* | *:exited) get_wanted && needed=$wanted ;; esac
     while ${each:-:}; add_others; [ -n "$others" ]; do
         others=${others# }
         next=${others%% *}
@@ -157,7 +197,7 @@ read_state() {
         merge_member
     done
     case $seen:$needed in
-    "${id%.target}.target":*.service*)
+    "${id%.target}.target":*.*)
         echo "a stop of $id would stop none of its services: add PartOf=$id to them" >&2 && exit 1
         ;;
     esac

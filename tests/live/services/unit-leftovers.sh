@@ -1,0 +1,70 @@
+#!/bin/bash
+# Units that systemd calls inactive while a part of the service still runs. None may be reported as stopped then.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+LAB_SERVERS=(server01)
+lab_up records
+lab_serve_on server01 >/dev/null || lab_broken "can't start the service"
+
+on_server() { lab_on server01 "$@"; }
+write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/$1"; }
+# shellcheck disable=SC2086  # a list of files
+run_scripts() { on_server timeout 60 sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat linux/cgroup.sh $1)" sh "${@:2}" 2>&1; }
+unit() { run_scripts "systemd/state.sh systemd/$1.sh" "$2"; }
+says_stopped() { "$@" | grep '^stopped'; }
+is_left() { on_server pgrep -xf "sleep $1"; }
+is_seen() { is_left "$2" && not says_stopped unit status "$1"; }
+is_killed() { unit kill "$1" && wait_for 20 says_stopped unit status "$1" && not is_left "$2"; }
+
+SLOW=('[Service]' 'ExecStart=sleep %i' 'ExecStop=sleep 1000' TimeoutStopSec=1000)
+write_unit 'a\x2db@.service' '[Unit]' PartOf=escaped.target "${SLOW[@]}"
+write_unit escaped.target '[Unit]' 'Wants=a\x2db@2001.service'
+write_unit requires@.service '[Unit]' Requires=required.service "${SLOW[@]}"
+write_unit required.service '[Unit]' Wants=requires@2002.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
+write_unit unneeded@.service '[Unit]' StopWhenUnneeded=yes "${SLOW[@]}"
+write_unit needs.service '[Unit]' 'Wants=unneeded@2003.service unneeded@2004.service' '[Service]' 'ExecStart=sleep 1000'
+write_unit other.target '[Unit]' Wants=unneeded@2004.service
+write_unit loose@.service "${SLOW[@]}"
+write_unit inner.target '[Unit]' Wants=loose@2005.service
+write_unit outer.target '[Unit]' Wants=inner.target
+write_unit accept.socket '[Socket]' ListenStream=127.0.0.1:8090 Accept=yes
+write_unit accept@.service '[Service]' 'ExecStart=sleep 2006'
+write_unit left-over@.service '[Unit]' PartOf=left.target '[Service]' KillMode=process 'ExecStart=sh -c "sleep %i & wait"'
+write_unit left.target '[Unit]'
+# As with a container, the process is in another unit.
+OUTSIDE=('[Service]' RemainAfterExit=yes 'ExecStart=systemd-run sh -c "exec sleep %i"')
+write_unit simple@.service "${OUTSIDE[@]}" 'ExecStop=sleep 1000'
+write_unit ignored@.service "${OUTSIDE[@]}" Type=oneshot 'ExecStop=-sleep 1000' TimeoutStopSec=1
+write_unit post@.service "${OUTSIDE[@]}" Type=oneshot ExecStopPost=false
+UNITS=(escaped.target required needs outer.target accept.socket left.target simple@2008 ignored@2009 post@2010)
+on_server systemctl start "${UNITS[@]}" other.target left-over@2007 && on_server bash -c ': </dev/tcp/127.0.0.1/8090' &&
+    wait_for 30 is_left 2006 && wait_for 30 is_left 2007 && wait_for 30 is_left 2008 &&
+    on_server systemctl stop --no-block "${UNITS[@]}" && wait_for 30 on_server systemctl is-failed ignored@2009 ||
+    lab_broken "can't start and stop the units"
+
+check "a member with an escaped name is seen" is_seen escaped.target 2001
+check "and killed" is_killed escaped.target 2001
+check "a member with Requires= is seen" is_seen required 2002
+check "a member with StopWhenUnneeded= is seen" is_seen needs 2003
+check "and killed" is_killed needs 2003
+check "but not if another unit wants it" is_left 2004
+check "a target that leaves another target running is not stopped" is_seen outer.target 2005
+check "a connection of a socket is seen" is_seen accept.socket 2006
+unit kill simple@2008 >/dev/null
+wait_for 30 on_server systemctl is-failed simple@2008
+for when in before after; do
+    check "$when a daemon-reload, a process of an inactive member is seen" is_seen left.target 2007
+    check "$when it, a killed ExecStop is no stop" is_seen simple@2008 2008
+    check "$when it, nor is one that timed out, although its errors are ignored" is_seen ignored@2009 2009
+    check "$when it, nor is a failed ExecStopPost" is_seen post@2010 2010
+    [ $when = after ] || on_server systemctl daemon-reload
+done
+
+check "the output of a failed status command is not a status" not says_stopped \
+    run_scripts 'commands/unit.sh commands/status.sh' baton-own 'echo running: db; echo stopped: web; exit 1'
+
+write_unit baton-guardian.service '[Service]' User=baton ExecStart=true
+check "preflight asks for the right to kill the same members" test \
+    "$(run_scripts 'systemd/state.sh preflight/may_kill.sh' escaped.target required)" = \
+    ' escaped.target a\x2db@2001.service required.service requires@2002.service'
