@@ -20,8 +20,8 @@ local old_resources = {}
 -- A slot has the state of its entry that comes last here.
 local SEVERITY = { running = 1, starting = 2, stopped = 3, stopping = 4, failed = 5, unknown = 6 }
 
--- Only the simulator reads these fields. Those of an address change when a second one is added.
-local SIMULATED = { thing = true, effect = true }
+-- Only the simulator reads the first two, which change when a second address is added. A port can be corrected at once.
+local NOT_COMPARED = { thing = true, effect = true, own_port = true }
 
 local UNKNOWN_MAX = 60 -- seconds for which an entry of unknown state is still checked on a clear node
 
@@ -87,7 +87,7 @@ function Old:match(entry)
     local _, index = find(self.list, function(r) return r.kind == definition.kind and r.name == definition.name end)
     entry.index, entry.user = index, any.user and (entry.user or any.user)
     entry.is_current = index ~= nil and entry.user == any.user
-        and serial.equal(definition, self.today[index].definition, SIMULATED)
+        and serial.equal(definition, self.today[index].definition, NOT_COMPARED)
     entry.resource = entry.is_current and self.list[index] or make_resource(entry, self.list, any)
     return entry
 end
@@ -184,6 +184,21 @@ end
 ---@return boolean
 function Old:is_waiting(i)
     return not find(self.entries, function(entry) return entry.is_current and entry.index == i end)
+end
+
+--- The ports that only removed resources have. Such a resource may run outside its unit, too.
+---@return { slot: integer, port: integer }[]
+function Old:removed_ports()
+    local ports = {}
+    for i, slot in ipairs(self.slots) do
+        for _, entry in ipairs(slot) do
+            local port = not entry.index and entry.definition.own_port
+            if port and not find(self.list, function(r) return r.port == port end) then
+                ports[#ports + 1] = { slot = i, port = port }
+            end
+        end
+    end
+    return ports
 end
 
 --- See List:resources_on.

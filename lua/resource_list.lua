@@ -148,17 +148,19 @@ end
 ---@return string
 function List:stop_list(node)
     local resources = self:resources_on(node, true)
-    return resources == self and self.todays_stop_list or self:format_stop_list(resources, self:shares_on(node))
+    return resources == self and self.todays_stop_list
+        or self:format_stop_list(resources, self:shares_on(node), self:start_record().old[node])
 end
 
 --- Format a stop list for the guardian; nil if the group has none. The requirements must be known.
 ---@param resources Resource[]
 ---@param shares string[]
+---@param old? OldResources
 ---@return string?
-function List:format_stop_list(resources, shares)
+function List:format_stop_list(resources, shares, old)
     local listeners = {}
     for _, node in ipairs(stop_list and group.nodes or {}) do
-        for i, port in ipairs(node.transport ~= "peer" and self:listener_ports() or {}) do
+        for i, port in ipairs(node.transport ~= "peer" and self:listener_ports(old) or {}) do
             listeners[i] = status_request.listener_command(port, node)
         end
     end
@@ -252,12 +254,21 @@ function List:queue_added(node, statuses)
     end
 end
 
--- Who listens on the port of a stopped resource, unless another resource or a requirement explains that.
-function List:find_listener(node, statuses)
-    local explained = {}
+-- Each port with the index of the status that explains a listener on it.
+function List:port_uses(old)
+    local uses = old and old:removed_ports() or {}
     for i, r in ipairs(self) do
-        if r.port and statuses[i].state ~= "stopped" then
-            explained[r.port] = true
+        uses[#uses + 1] = r.port and { slot = i, port = r.port, is_shared = r.shared_port }
+    end
+    return uses
+end
+
+-- Who listens on the port of a stopped resource, unless another resource or a requirement explains that.
+function List:find_listener(node, statuses, old)
+    local explained = {}
+    for _, use in ipairs(self:port_uses(old)) do
+        if statuses[use.slot].state ~= "stopped" then
+            explained[use.port] = true
         end
     end
     for port, status in pairs(statuses.ports) do
@@ -268,21 +279,21 @@ function List:find_listener(node, statuses)
 end
 
 -- A resource may run outside its unit, so it is not proven stopped while the check of its port fails.
-function List:apply_unknown_ports(statuses)
-    for i, r in ipairs(self) do
-        local port = r.port and statuses.ports[r.port]
+function List:apply_unknown_ports(statuses, old)
+    for _, use in ipairs(self:port_uses(old)) do
+        local i, port = use.slot, statuses.ports[use.port]
         if port and port.state == "unknown" and statuses[i].state == "stopped" then
             statuses[i] = { state = "unknown", unready = true,
-                detail = ("can't list the listeners on port %d: %s"):format(r.port, port.detail) }
+                detail = ("can't list the listeners on port %d: %s"):format(use.port, port.detail) }
         end
     end
 end
 
-function List:listener_ports()
+function List:listener_ports(old)
     local ports, known = {}, {}
-    for _, r in ipairs(self) do
-        if r.port and not (r.shared_port or known[r.port] or self.other_ports[r.port]) then
-            ports[#ports + 1], known[r.port] = r.port, true
+    for _, use in ipairs(self:port_uses(old)) do
+        if not (use.is_shared or known[use.port] or self.other_ports[use.port]) then
+            ports[#ports + 1], known[use.port] = use.port, true
         end
     end
     return ports
@@ -349,10 +360,12 @@ end
 ---@return number? share
 ---@return table? status  as resources_read_status in core/engine/policy/resources.c reads it
 function List:status(node, periodic)
-    periodic = periodic and not self:start_record().old[node]
-    self.checker = self.checker or resource.status_checker(self, self:listener_ports())
+    local recorded = self:start_record().old[node]
+    local owner = recorded or self
+    periodic = periodic and not recorded
+    owner.checker = owner.checker or resource.status_checker(self, self:listener_ports(recorded))
     local began = now()
-    local statuses, why = self.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil)
+    local statuses, why = owner.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil)
     if not statuses then
         for i in ipairs(self) do -- Probes decide while the node does not answer.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
@@ -367,11 +380,11 @@ function List:status(node, periodic)
     end
     local old = self:start_record().old[node]
     statuses = old and old:status(statuses) or statuses
-    local listener = self:find_listener(node, statuses)
+    local listener = self:find_listener(node, statuses, recorded)
     if not listener then
         self:queue_added(node, statuses)
     end
-    self:apply_unknown_ports(statuses)
+    self:apply_unknown_ports(statuses, recorded)
     local flat = { statuses.boot or "", statuses.shutdown or false, listener or "", #self:shares_on(node) > 0,
         requirements.inherited_recovery(self) }
     for i in ipairs(self) do

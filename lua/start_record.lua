@@ -31,7 +31,8 @@ Record.__index = Record
 local function describe_today(list, host)
     local today = { users = {} }
     for i, r in ipairs(list) do
-        today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false }
+        today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false,
+            own_port = not r.shared_port and r.port or nil }
         for _, key in ipairs(RECORDED) do
             today[i][key] = r[key]
         end
