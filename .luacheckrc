@@ -7,7 +7,7 @@ local seen_by_policies = {
     "policy", "probe", "action", "hook", "group", "param",
     "exec", "http", "tcp", "sleep", "parallel", "retry", "deadline", "log", "now", "wall", "random", "secret",
     "active_unhealthy_for", "preferred_healthy_for",
-    "holder_unfit_for", "preferred_fit_for", "all_clear", "all", "any", "negate", "not_flapping", "within_hours",
+    "all_clear", "all", "any", "negate", "not_flapping", "within_hours",
     "grace", "better_place", "not_isolated", "address", "mail", "ping", "ssh",
     "script_file",
     "damped", "hysteresis", "check", "step", "migrating", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",

@@ -38,21 +38,21 @@ local function because(node)
     return ""
 end
 
---- True when nobody holds the baton, or when its holder has been unfit for `s` seconds.
+--- True when nobody owns the group, or when its holder has been unfit for `s` seconds.
 --- 0: as soon as the verdict is there. A holder whose verdict depends on something unknown is
 --- not given up. An alarm from outside that wants a failover (`alerts` of the policy) skips the
 --- waiting time: then the guard is true at once.
 ---@param s number  seconds
 ---@return Guard
-function guards.holder_unfit_for(s)
-    number(s, "holder_unfit_for", 0)
+function guards.active_unhealthy_for(s)
+    number(s, "active_unhealthy_for", 0)
     return function(node, group)
         local holder = group.holder
         if holder == nil then
-            return true, "nobody holds the baton"
+            return true, "nobody owns the group"
         end
         if holder == node then
-            return false, node.name .. " holds the baton itself"
+            return false, node.name .. " owns the group itself"
         end
         if node.wanted == "failover" then
             return true, node.wanted_why
@@ -61,7 +61,7 @@ function guards.holder_unfit_for(s)
             return false, ("can't say whether %s is fit%s"):format(holder.name, because(holder))
         end
         if holder.fit then
-            return false, holder.name .. " holds the baton and is fit"
+            return false, holder.name .. " owns the group and is fit"
         end
         local unfit = holder.fit_for
         if unfit >= s then
@@ -78,12 +78,12 @@ end
 --- the policy) skips the waiting time, but the node must still be fit.
 ---@param s number  seconds
 ---@return Guard
-function guards.preferred_fit_for(s)
-    number(s, "preferred_fit_for", 0)
+function guards.preferred_healthy_for(s)
+    number(s, "preferred_healthy_for", 0)
     return function(node, group)
         local holder = group.holder
         if holder == nil then
-            return false, "nobody holds the baton: that needs a failover, not a failback"
+            return false, "nobody owns the group: that needs a failover, not a failback"
         end
         if node.priority >= holder.priority then
             return false, node.name .. " is not preferred over " .. holder.name
@@ -106,8 +106,6 @@ function guards.preferred_fit_for(s)
         return false, ("%s fit for %s of %s"):format(node.name, seconds(since), seconds(s)), s - since
     end
 end
-
-guards.active_unhealthy_for, guards.preferred_healthy_for = guards.holder_unfit_for, guards.preferred_fit_for
 
 --- True when an all-clear from outside wants `node` to take the baton back, and it is fit: for a
 --- policy that moves back only then. See `alerts` of the policy.
@@ -315,7 +313,7 @@ function guards.better_place(spec)
     return function(node, group)
         local holder = group.holder
         if holder == nil then
-            return true, "nobody holds the baton"
+            return true, "nobody owns the group"
         end
         local failed, misled = fitness.unexplained(holder, holder.failed_probes, spec.taken)
         if misled and #failed == 0 then

@@ -5,7 +5,7 @@
 -- witnesses (TCP); the guard lets nothing move while none of them answers.
 --
 --   probes      = { uplink = isolation.probe { every = 2 }, … }
---   transitions = { { …, when = all(holder_unfit_for(6), isolation.not_isolated "uplink") } }
+--   transitions = { { …, when = all(active_unhealthy_for(6), isolation.not_isolated "uplink") } }
 
 local powershell = require "powershell"
 local remote     = require "remote"

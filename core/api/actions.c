@@ -50,7 +50,7 @@ static struct controller *request_give(
         goto refused;
     }
     say_who(client, command, by, sizeof by);
-    if (what == GROUP_CMD_CONFIRM_OUT && is_peer(controller_group(controller), node_name)) {
+    if (what == GROUP_CMD_CONFIRM_STOPPED && is_peer(controller_group(controller), node_name)) {
         if (controller_strike_out(controller, node_name, by, command->reason, &error) != BATON_OK) {
             goto refused;
         }
@@ -99,8 +99,8 @@ static void run_move(
     }
     control_send_ok(
         client, json_pack(
-                    "{s:I,s:s}", "plan", (json_int_t)(plan->kind == GROUP_PLAN_NONE ? 0 : plan->id),
-                    "kind", group_plan_name(plan->kind)));
+                    "{s:I,s:s}", "plan", (json_int_t)(plan->kind == GROUP_MOVE_NONE ? 0 : plan->id),
+                    "kind", group_move_name(plan->kind)));
 }
 
 void actions_failover(struct control_client *client, const struct command *command)
@@ -190,7 +190,7 @@ void actions_confirm_stopped(struct control_client *client, const struct command
             "confirm-stopped needs \"node\" and \"reason\": say how you know that it is off");
         return;
     }
-    run_simple(client, command, GROUP_CMD_CONFIRM_OUT, command->node);
+    run_simple(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
 }
 
 void actions_maintenance(struct control_client *client, const struct command *command)
@@ -213,7 +213,7 @@ void actions_maintenance(struct control_client *client, const struct command *co
             "maintenance needs \"node\", and \"reason\" or \"end\": others will ask why it is out");
     } else if (command->end) {
         run_simple(client, command, GROUP_CMD_MAINTAINED, command->node);
-    } else if (node != GROUP_NOBODY && group->holder == node && !only_until) {
+    } else if (node != GROUP_NOBODY && group->owner == node && !only_until) {
         run_move(client, command, GROUP_CMD_MAINTENANCE, command->node);
     } else {
         run_simple(client, command, GROUP_CMD_MAINTENANCE, command->node);
@@ -233,7 +233,7 @@ void actions_announce(struct control_client *client, const struct command *comma
         client,
         json_pack(
             "{s:s}", "node",
-            group_node_name(controller_group(controller), controller_group(controller)->holder)));
+            group_node_name(controller_group(controller), controller_group(controller)->owner)));
 }
 
 /* So that the history of each group has who changed its policy. */

@@ -23,7 +23,7 @@ struct evhttp_request;
 /* What a client waits for: a move, or a record. */
 struct control_wait {
     const struct controller *controller; /* NULL: none */
-    int64_t plan_id;
+    int64_t move_id;
     int64_t began_ms;
     int next_step;      /* steps before this one have been told */
     struct event *gone; /* armed when the plan has left its slot without a last word */
@@ -110,7 +110,7 @@ json_t *control_json_alerts(const struct group *group);
 
 /* ---- control_wait.c ------------------------------------------------------------------- */
 
-/* What is waited for: `wanted`, or GROUP_NOBODY for any other node, gets what its holder has. */
+/* What is waited for: `wanted`, or GROUP_NOBODY for any other node, gets what its owner has. */
 void control_wait_note(
     struct control_client *client, const struct controller *controller, int wanted);
 /* Follow the handover that `controller` has just begun, to its end. */
@@ -165,7 +165,7 @@ void control_peers_news(
  * "guardian":{"armed":bool,"stops_in_ms":N|null,"error":TEXT|null},
  * "failsafe":{"serves":bool,"asks":bool,"vouched_ago_ms":N|null,"error":TEXT|null,
  *             "active_node":NODE|null,"asked_ago_ms":N|null}}.
- * `stale_ms`, `blind`, and `holder` and `asked_ago_ms` of failsafe: see struct controller_sight.
+ * `stale_ms`, `blind`, and `owner` and `asked_ago_ms` of failsafe: see struct controller_sight.
  * `self`: whose Baton answers. `decides`: whose Baton moves it; null: it is free, each Baton
  * decides for its own node. `stranger`: it is held by a node that is not configured. `told`: the
  * store has said something since the start. `refusal`: why nothing can be written to the store. */

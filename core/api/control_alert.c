@@ -125,6 +125,6 @@ json_t *control_json_alerts(const struct group *group)
         "{s:s,s:s,s:o,s:o,s:o}", "down", group->rules.alert_failover ? "failover" : "nothing",
         "clear", group->rules.alert_failback ? "failback" : "nothing", "standing", standing,
         "wanted",
-        a->wants == GROUP_PLAN_NONE ? json_null() : json_string(group_plan_name(a->wants)), "last",
+        a->wants == GROUP_MOVE_NONE ? json_null() : json_string(group_move_name(a->wants)), "last",
         last);
 }

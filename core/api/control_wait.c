@@ -8,14 +8,14 @@
 #include <string.h>
 
 /* A plan that has left its slot has its last word (a notice) in the same turn of the
- * loop; if none comes within this time, the group's holder says how it ended. */
+ * loop; if none comes within this time, the group's owner says how it ended. */
 static const struct timeval last_word = {0, 200000};
 
 static const struct group_move *find_plan(const struct control_wait *wait)
 {
     const struct group *group = controller_group(wait->controller);
 
-    return group->move.kind != GROUP_PLAN_NONE && group->move.id == wait->plan_id ? &group->move
+    return group->move.kind != GROUP_MOVE_NONE && group->move.id == wait->move_id ? &group->move
                                                                                   : NULL;
 }
 
@@ -40,11 +40,11 @@ void control_wait_verdict(struct control_client *client, bool completed, const c
         json_object_set_new(line, "drill", control_json_drill(wait->controller, world));
     }
     if (!wait->passed_on && !wait->drill) {
-        json_object_set_new(line, "plan", json_integer((json_int_t)wait->plan_id));
+        json_object_set_new(line, "plan", json_integer((json_int_t)wait->move_id));
     }
     json_object_set_new(
         line, "active_node",
-        group->holder < 0 ? json_null() : text_json(group_node_name(group, group->holder)));
+        group->owner < 0 ? json_null() : text_json(group_node_name(group, group->owner)));
     json_object_set_new(line, "epoch", json_integer((json_int_t)group->epoch));
     json_object_set_new(
         line, "took_ms", json_integer((json_int_t)(world_now_ms(world) - wait->began_ms)));
@@ -63,7 +63,7 @@ static void on_gone(evutil_socket_t fd, short what, void *arg)
 {
     struct control_client *client = arg;
     const struct group *group = controller_group(client->wait.controller);
-    bool serves = group->holder != GROUP_NOBODY && group->node[group->holder].state == FSM_ACTIVE;
+    bool serves = group->owner != GROUP_NOBODY && group->node[group->owner].state == FSM_ACTIVE;
 
     (void)fd;
     (void)what;
@@ -84,7 +84,7 @@ void control_wait_note(
 
     wait->controller = controller;
     wait->wanted = wanted;
-    wait->from = group->holder;
+    wait->from = group->owner;
     wait->epoch = group->epoch;
     wait->began_ms = world_now_ms(client->control->setup.world);
 }
@@ -96,9 +96,9 @@ void control_wait_begin(struct control_client *client, const struct controller *
     const struct group_move *plan = &group->move;
 
     control_wait_note(client, controller, plan->target);
-    wait->plan_id = plan->id;
+    wait->move_id = plan->id;
     wait->gone = evtimer_new(client->control->setup.base, on_gone, client);
-    if (plan->kind == GROUP_PLAN_NONE) {
+    if (plan->kind == GROUP_MOVE_NONE) {
         evtimer_add(wait->gone, &last_word);
         return;
     }
@@ -119,9 +119,9 @@ static bool is_under_way(const struct group *group, char *text, size_t size)
 {
     int i;
 
-    if (group->move.kind != GROUP_PLAN_NONE) {
+    if (group->move.kind != GROUP_MOVE_NONE) {
         snprintf(
-            text, size, "a %s %s %s", group_plan_name(group->move.kind),
+            text, size, "a %s %s %s", group_move_name(group->move.kind),
             group_is_handover(group->move.kind) ? "to" : "on",
             group_node_name(group, group->move.target));
         return true;
@@ -239,9 +239,9 @@ static void follow_plan(struct control_client *client, const struct group_record
     struct control_wait *wait = &client->wait;
     const struct group_move *plan = &controller_group(wait->controller)->move;
 
-    if (wait->drill && group_record_is_step(news) && plan->kind != GROUP_PLAN_NONE &&
-        plan->id != wait->plan_id) {
-        wait->plan_id = plan->id;
+    if (wait->drill && group_record_is_step(news) && plan->kind != GROUP_MOVE_NONE &&
+        plan->id != wait->move_id) {
+        wait->move_id = plan->id;
         wait->next_step = 0;
         control_send(
             client, control_json_plan_event(wait->controller, client->control->setup.world, plan));
@@ -280,7 +280,7 @@ void control_wait_news(
     }
     follow_plan(client, news);
     group = controller_group(controller);
-    if (group_record_is_step(news) && news->plan_id == wait->plan_id) {
+    if (group_record_is_step(news) && news->move_id == wait->move_id) {
         tell_silent_steps(client, news, &group->move);
         control_send(client, json_copy(line));
     } else if (group_record_is_notice(news)) {

@@ -54,7 +54,7 @@ static void check_plain(const struct reader *r, const xmlNode *node, const struc
         } else if (is_plain(url) && !value_is_loopback(url) && !allowed) {
             report_add(
                 r->report, BATON_INVALID, r->file, xml_line(node),
-                "<etcd>: on the way to %s anybody can read and change who holds the baton: use "
+                "<etcd>: on the way to %s anybody can read and change who owns the group: use "
                 "https, or set allow-plain=\"yes\" if nobody else is on that network",
                 url);
         }

@@ -10,7 +10,7 @@
 
   <!-- <peers self="server01">: if a node is not named like its machine. -->
   <peers>
-    <!-- Records who holds the baton. Three or five servers, if possible not the nodes. -->
+    <!-- Records who owns the group. Three or five servers, if possible not the nodes. -->
     <etcd prefix="/baton" ca="ca.pem" certificate="node.pem" key="node.key"
           user="baton" password="etcd-password" allow-plain="no">
       <endpoint url="https://10.9.0.11:2379"/>

@@ -5,7 +5,7 @@
 <baton>
   <!-- <daemon user="baton"/>: the user that batond changes to if root starts it. systemd starts
        it as that user. -->
-  <!-- The journal: who holds the baton. On a local disk, never on the share. Observations
+  <!-- The journal: who owns the group. On a local disk, never on the share. Observations
        are removed after `keep`; moves stay for ever. -->
   <state directory="/var/lib/baton" keep="7d"/>
   <control socket="/run/baton/control.sock"/>

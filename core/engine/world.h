@@ -91,7 +91,7 @@ enum world_lease_op {
 /* What is asked of the Baton of another node, over mutual TLS. */
 enum world_peer_op {
     WORLD_PEER_ASK = 0, /* "do you not serve, and will you not take the baton for `hold_ms`, while
-                           `holder` has it with `epoch`?" OK: so it is, and consent is given from
+                           `owner` has it with `epoch`?" OK: so it is, and consent is given from
                            when it was asked. FAIL: no. UNKNOWN: no answer */
     WORLD_PEER_LISTEN,  /* ends OK when one asks, with `question` */
     WORLD_PEER_ANSWER,  /* to the question `ticket`: `yes`, and `why` */
@@ -274,7 +274,7 @@ struct world_request {
             int64_t seen;                              /* WATCH */
             int64_t epoch;                             /* ACQUIRE, PASS, RELEASE, PAUSE */
             const char *to;                            /* PASS, STRIKE_OUT */
-            enum group_plan_kind how;                  /* ACQUIRE, PASS */
+            enum group_move_kind how;                  /* ACQUIRE, PASS */
             const char *why;                           /* ACQUIRE, PASS, PAUSE */
             const struct group_member *member;         /* PUBLISH */
             bool try_write;                            /* VERIFY */
@@ -284,7 +284,7 @@ struct world_request {
         struct {
             enum world_peer_op op;
             const char *node;       /* ASK: who is asked */
-            const char *holder;     /* ASK: who asks */
+            const char *owner;      /* ASK: who asks */
             int64_t epoch, hold_ms; /* ASK */
             uint64_t ticket;        /* ANSWER */
             bool yes;               /* ANSWER */
@@ -354,7 +354,7 @@ enum world_outcome {
 
 struct world_question { /* of another node's Baton */
     uint64_t ticket;
-    const char *holder;
+    const char *owner;
     int64_t epoch, hold_ms;
 };
 

@@ -49,7 +49,7 @@
 ---@field fit boolean?       the policy's verdict; nil: can't say
 ---@field fit_why string
 ---@field fit_for number     seconds since the verdict last changed
----@field holds boolean      it holds the baton
+---@field holds boolean      it owns the group
 ---@field serving boolean?   result of the last status check; nil: can't say
 ---@field serving_why string
 ---@field out boolean        confirmed out: it does not serve, and nobody started anything there
@@ -85,7 +85,7 @@ function Node:exec(request) end
 ---@class Group
 ---@field name string
 ---@field nodes Node[]        in order of preference
----@field holder Node?        nil: nobody holds the baton
+---@field holder Node?        nil: nobody owns the group
 ---@field epoch integer       of the last grant
 ---@field paused boolean
 ---@field moves number[]      age in seconds of each recent unplanned move
@@ -133,7 +133,7 @@ param = {}
 ---@field on? "holder"|"any"     "any": on the other nodes too ("holder")
 
 --- What an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
---- waiting time of `holder_unfit_for` and `preferred_fit_for`; all other guards still apply,
+--- waiting time of `active_unhealthy_for` and `preferred_healthy_for`; all other guards still apply,
 --- and so do a pause and a hold.
 ---@class Alerts
 ---@field down? "nothing"|"failover"   away from the node that is reported down, if it is the holder;
@@ -641,22 +641,12 @@ function secret(name) end
 
 -- ---- Guards: `require "guards"` and `require "damping"`, or by name alone -----------------------------
 
---- Nobody holds the baton, or its holder has been unfit for `s` seconds.
----@param s number
----@return Guard
-function holder_unfit_for(s) end
-
---- The node is preferred over the holder and has been fit and standing by for `s` seconds.
----@param s number
----@return Guard
-function preferred_fit_for(s) end
-
---- The same as holder_unfit_for.
+--- Nobody owns the group, or its holder has been unfit for `s` seconds.
 ---@param s number
 ---@return Guard
 function active_unhealthy_for(s) end
 
---- The same as preferred_fit_for.
+--- The node is preferred over the holder and has been fit and standing by for `s` seconds.
 ---@param s number
 ---@return Guard
 function preferred_healthy_for(s) end

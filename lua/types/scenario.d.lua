@@ -517,7 +517,7 @@ function expect.failing_over(node, when) end
 ---@return Part
 function expect.failing_back(node, when) end
 
---- The node holds the baton; or "nobody".
+--- The node owns the group; or "nobody".
 ---@param node string
 ---@param when? When
 ---@return Part

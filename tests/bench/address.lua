@@ -25,7 +25,7 @@ return policy {
         alive   = probe.ping { every = math.min(set.every, 0.1), fall = set.fall, on = "holder" },
     },
     health        = function(node) return node.service.ok and not node.alive.failed end,
-    transitions   = { { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) } },
+    transitions   = { { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) } },
     fence         = { hook "fence" },
     unconfirmed   = "fence",
     status_every  = set.every,

@@ -98,7 +98,7 @@ static void step(void)
     printf("step_ns %.0f\n", (now_s(CLOCK_PROCESS_CPUTIME_ID) - began) / STEPS * 1e9);
     began = now_s(CLOCK_PROCESS_CPUTIME_ID);
     for (i = 0; i < STEPS; i++) {
-        fsm_step(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE | FSM_HOLDER_GONE, &row, NULL);
+        fsm_step(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE | FSM_OWNER_GONE, &row, NULL);
     }
     printf("fsm_ns %.0f\n", (now_s(CLOCK_PROCESS_CPUTIME_ID) - began) / STEPS * 1e9);
     run_free(run);

@@ -4,7 +4,7 @@
  *   bench_sim CONFIG day         a day of probes each second
  *   bench_sim CONFIG year DAYS   memory over so many days, probes once a minute
  *   bench_sim CONFIG runs N      two minutes in which nothing happens, N times
- *   bench_sim CONFIG failure N   the holder dies, N times
+ *   bench_sim CONFIG failure N   the owner dies, N times
  */
 #include "base/memory.h"
 #include "check/simulation.h"

@@ -12,5 +12,5 @@ return policy {
     health = function()
         return true, "whatever its port does"
     end,
-    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(0) } },
+    transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
 }

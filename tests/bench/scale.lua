@@ -22,5 +22,5 @@ return policy {
         end
         return ok, "its probes"
     end,
-    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(6) } },
+    transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(6) } },
 }

@@ -48,11 +48,11 @@ static json_t *answer_of(const uint8_t *data, size_t size)
 /* As core/engine/controller/peers/snapshot.c does. */
 static void tell(const struct store_snapshot *snapshot)
 {
-    const struct group_memory nothing = {.holder = GROUP_NOBODY};
+    const struct group_memory nothing = {.owner = GROUP_NOBODY};
     struct group *group = some_group(&nothing, true);
     struct group_event event = {.kind = GROUP_EV_MEMBER};
 
-    fuzz_must(snapshot->holder == GROUP_NOBODY || snapshot->holder < group->n_nodes);
+    fuzz_must(snapshot->owner == GROUP_NOBODY || snapshot->owner < group->n_nodes);
     fuzz_must(snapshot->epoch >= 0 && snapshot->epoch < INT64_MAX);
     for (int i = 0; i < group->n_nodes; i++) {
         event.u.member.node = i;
@@ -62,7 +62,7 @@ static void tell(const struct store_snapshot *snapshot)
     event = (struct group_event){.kind = GROUP_EV_STORE};
     event.u.store.epoch = snapshot->epoch;
     event.u.store.granted_at = snapshot->granted_at;
-    event.u.store.holder = snapshot->holder;
+    event.u.store.owner = snapshot->owner;
     event.u.store.passed = snapshot->passed;
     event.u.store.how = snapshot->how;
     event.u.store.why = snapshot->why;

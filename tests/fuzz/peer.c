@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (status == 200) {
         fuzz_must(request.epoch >= 0 && request.hold_ms > 0);
-        fuzz_must(strlen(request.group) > 0 && strlen(request.holder) < GROUP_NAME_MAX);
+        fuzz_must(strlen(request.group) > 0 && strlen(request.owner) < GROUP_NAME_MAX);
     }
     fuzz_must(status != 0 || len < PEER_BYTES_MAX);
     return 0;

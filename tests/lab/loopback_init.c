@@ -113,7 +113,7 @@ static int run(const char *path, char **command)
 }
 
 /* Has whoever has the lock end all, and waits for that. */
-static int end_holder(int fd, const char *path)
+static int end_owner(int fd, const char *path)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
@@ -139,7 +139,7 @@ static int off(const char *path)
     if (fd < 0) {
         return errno == ENOENT ? 0 : fail(path); /* it was never on */
     }
-    result = end_holder(fd, path);
+    result = end_owner(fd, path);
     close(fd);
     return result;
 }

@@ -11,35 +11,35 @@ local function pair(holder, target, options)
     return host, host.node("server01", holder), host.node("server02", target or {})
 end
 
-test("holder_unfit_for: nobody holds", function()
+test("active_unhealthy_for: nobody holds", function()
     local host = minihost.new {}
     local guards = host.require "guards"
-    local holds, why = guards.holder_unfit_for(6)(host.node "server01", host.group)
+    local holds, why = guards.active_unhealthy_for(6)(host.node "server01", host.group)
     equal(holds, true)
-    says(why, "nobody holds the baton")
+    says(why, "nobody owns the group")
 end)
 
-test("holder_unfit_for: says how long of how long, why, and when it clears", function()
+test("active_unhealthy_for: says how long of how long, why, and when it clears", function()
     local host, _, target = pair { fit = false, fit_for = 4, fit_why = "smtp failed 3/3" }
-    local holds, why, again = host.require "guards".holder_unfit_for(6)(target, host.group)
+    local holds, why, again = host.require "guards".active_unhealthy_for(6)(target, host.group)
     equal(holds, false)
     equal(why, "server01 unfit for 4 s of 6 s: smtp failed 3/3")
     equal(again, 2)
 end)
 
-test("holder_unfit_for: true when the time is over, and at once with 0", function()
+test("active_unhealthy_for: true when the time is over, and at once with 0", function()
     local host, holder, target = pair { fit = false, fit_for = 6 }
     local guards = host.require "guards"
-    equal((guards.holder_unfit_for(6)(target, host.group)), true)
+    equal((guards.active_unhealthy_for(6)(target, host.group)), true)
     holder.fit_for = 0
-    equal((guards.holder_unfit_for(6)(target, host.group)), false)
-    equal((guards.holder_unfit_for(0)(target, host.group)), true)
+    equal((guards.active_unhealthy_for(6)(target, host.group)), false)
+    equal((guards.active_unhealthy_for(0)(target, host.group)), true)
 end)
 
-test("holder_unfit_for: a fit or unknown holder is not given up", function()
+test("active_unhealthy_for: a fit or unknown holder is not given up", function()
     local host, holder, target = pair { fit = true, fit_for = 900 }
-    local guard = host.require "guards".holder_unfit_for(0)
-    equal({ guard(target, host.group) }, { false, "server01 holds the baton and is fit" })
+    local guard = host.require "guards".active_unhealthy_for(0)
+    equal({ guard(target, host.group) }, { false, "server01 owns the group and is fit" })
     holder.fit, holder.fit_why = nil, "share is unknown"
     local holds, why, again = guard(target, host.group)
     equal(holds, false)
@@ -48,15 +48,15 @@ test("holder_unfit_for: a fit or unknown holder is not given up", function()
     equal((guard(holder, host.group)), false)
 end)
 
-test("holder_unfit_for: a time that is none is refused when the policy is loaded", function()
+test("active_unhealthy_for: a time that is none is refused when the policy is loaded", function()
     local guards = minihost.new {}.require "guards"
-    refuses(function() guards.holder_unfit_for("5") end, 'expected at least 0 seconds, not the text "5"')
-    refuses(function() guards.preferred_fit_for(-1) end, "preferred_fit_for")
+    refuses(function() guards.active_unhealthy_for("5") end, 'expected at least 0 seconds, not the text "5"')
+    refuses(function() guards.preferred_healthy_for(-1) end, "preferred_healthy_for")
 end)
 
-test("preferred_fit_for: needs preference, fitness and a time of both", function()
+test("preferred_healthy_for: needs preference, fitness and a time of both", function()
     local host, holder, node = pair({ priority = 2 }, { priority = 1, fit_for = 900, state_for = 500 })
-    local guard = host.require "guards".preferred_fit_for(600)
+    local guard = host.require "guards".preferred_healthy_for(600)
     equal({ guard(node, host.group) }, { false, "server02 fit for 500 s of 600 s", 100 })
     node.state_for = 700
     equal((guard(node, host.group)), true)

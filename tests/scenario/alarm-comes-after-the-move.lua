@@ -6,7 +6,7 @@ return scenario "the alarm comes after the move" {
     at(150, alert.down "server01", alert.down { name = "MailDown" }),
     at(300, recover "server01"),
     at(301, alert.clear { name = "MailDown" }, alert.clear "server01"),
-    expect.said { "server01 is down: nothing: server02 holds the baton",
+    expect.said { "server01 is down: nothing: server02 owns the group",
         "MailDown: nothing: it is about the time before",
         "server01: all clear: waits: a failback to server01" },
     expect.active("server02", { from = 140, to = 300 }),

@@ -1,5 +1,5 @@
 -- A reboot in less time than the probes need to be sure. The service is down on the node that
--- holds the baton: somebody must start it again, here or there, without asking a person.
+-- owns the group: somebody must start it again, here or there, without asking a person.
 return scenario "the primary reboots quickly" {
     set { unconfirmed = "hold", failback = false },
     at(60, crash "server01"),

@@ -203,7 +203,7 @@ static void make_group(struct setup *setup)
     struct group_setup group = {
         .site = policy_of_site(setup->policy),
         .rules = &policy_table(setup->policy)->rules,
-        .memory = {.holder = GROUP_NOBODY},
+        .memory = {.owner = GROUP_NOBODY},
         .now_ms = world_now_ms(setup->world),
     };
 

@@ -94,11 +94,11 @@ static json_t *moving_json(const struct group *group)
 {
     const struct group_move *plan = &group->move;
 
-    if (plan->kind == GROUP_PLAN_NONE) {
+    if (plan->kind == GROUP_MOVE_NONE) {
         return json_null();
     }
     return json_pack(
-        "{s:s,s:o,s:o,s:i}", "kind", group_plan_name(plan->kind), "from",
+        "{s:s,s:o,s:o,s:i}", "kind", group_move_name(plan->kind), "from",
         node_or_null(group, plan->from), "target", node_or_null(group, plan->target), "steps",
         plan->n_steps);
 }
@@ -111,7 +111,7 @@ static json_t *sight_json(const struct controller *controller)
     controller_sight(controller, &sight);
     return json_pack(
         "{s:b,s:b,s:o}", "stale", sight.stale_ms > 0, "blind", sight.blind, "failsafe_node",
-        node_or_null(controller_group(controller), sight.failsafe_holder));
+        node_or_null(controller_group(controller), sight.failsafe_owner));
 }
 
 /* How the group stands, in short. */
@@ -136,7 +136,7 @@ static json_t *state_json(const struct controller *controller)
     state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",
         group->phase == GROUP_SETTLING ? "settling" : "running", "active_node",
-        node_or_null(group, group->holder), "epoch", (json_int_t)group->epoch, "paused",
+        node_or_null(group, group->owner), "epoch", (json_int_t)group->epoch, "paused",
         group->paused, "blocked",
         group->hold == GROUP_HOLD_NONE ? json_null() : json_string(group_hold_name(group->hold)),
         "shadow", group->shadow, "moving", moving_json(group), "unready",

@@ -10,8 +10,8 @@ const int64_t metrics_latency_us[METRICS_LATENCIES] = {
     1000, 3000, 10000, 30000, 100000, 300000, 1000000, 3000000, 10000000, 30000000};
 const int64_t metrics_duration_ms[METRICS_DURATIONS] = {500,   1000,  2000,  5000,   10000,
                                                         20000, 30000, 60000, 120000, 300000};
-const enum group_plan_kind metrics_kinds[METRICS_KINDS] = {
-    GROUP_PLAN_FAILOVER, GROUP_PLAN_FAILBACK, GROUP_PLAN_MOVE, GROUP_PLAN_START};
+const enum group_move_kind metrics_kinds[METRICS_KINDS] = {
+    GROUP_MOVE_FAILOVER, GROUP_MOVE_FAILBACK, GROUP_MOVE_MANUAL, GROUP_MOVE_START};
 
 struct metrics *metrics_new(
     struct world *world, struct controller *const *controller, int n_controllers)

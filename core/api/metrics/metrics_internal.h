@@ -49,7 +49,7 @@ struct metrics {
 
 extern const int64_t metrics_latency_us[METRICS_LATENCIES];
 extern const int64_t metrics_duration_ms[METRICS_DURATIONS];
-extern const enum group_plan_kind metrics_kinds[METRICS_KINDS];
+extern const enum group_move_kind metrics_kinds[METRICS_KINDS];
 
 /* metrics.c: bring the count of the outage, and the probes, up to now. */
 void metrics_review(struct metrics *metrics, struct metrics_group *group);

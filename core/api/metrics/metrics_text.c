@@ -148,7 +148,7 @@ static void handovers(struct place *place)
     int kind, end;
 
     for (kind = 0; kind < METRICS_KINDS; kind++) {
-        exposition_label(&place->labels, "kind", group_plan_name(metrics_kinds[kind]));
+        exposition_label(&place->labels, "kind", group_move_name(metrics_kinds[kind]));
         for (end = 0; end < METRICS_ENDS; end++) {
             with(place, "end", ends[end], place->m->moves[kind].ends[end]);
         }
@@ -164,7 +164,7 @@ static void durations(struct place *place)
     for (kind = 0; kind < METRICS_KINDS; kind++) {
         const struct metrics_moves *m = &place->m->moves[kind];
 
-        exposition_label(&place->labels, "kind", group_plan_name(metrics_kinds[kind]));
+        exposition_label(&place->labels, "kind", group_move_name(metrics_kinds[kind]));
         exposition_histogram(
             place->page, place->name, &place->labels, metrics_duration_ms, m->durations,
             METRICS_DURATIONS, m->duration_ms, 1000);
@@ -301,9 +301,9 @@ static void state(struct place *place)
     }
 }
 
-static void holder(struct place *place)
+static void owner(struct place *place)
 {
-    one(place, place->group->holder == place->node);
+    one(place, place->group->owner == place->node);
 }
 
 static const enum group_answer answers[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
@@ -503,8 +503,7 @@ static const struct metric {
      "Notices to administrators, by kind; each kind has hooks of that name."},
 
     {"baton_node_state", NODE, "gauge", state, "1 for the state that the node is in."},
-    {"baton_node_owns_group", NODE, "gauge", holder,
-     "1 for the active node, which owns the group."},
+    {"baton_node_owns_group", NODE, "gauge", owner, "1 for the active node, which owns the group."},
     {"baton_node_healthy", NODE, "gauge", healthy,
      "1 for what the policy says: may this node serve?"},
     {"baton_node_status", NODE, "gauge", node_status,

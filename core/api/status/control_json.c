@@ -198,7 +198,7 @@ static json_t *node_status_json(
     set(object, "since", control_json_time(moment->wall_ms - ago_ms(moment, node->state_since_ms)));
     set_int(object, "for_ms", ago_ms(moment, node->state_since_ms));
     set_status_text(object, "state_why", node->state_why);
-    set_bool(object, "owns_group", group->holder == index);
+    set_bool(object, "owns_group", group->owner == index);
     set_status_text(object, "healthy", group_answer_name(node->fit));
     set_int(object, "health_for_ms", ago_ms(moment, node->fit_since_ms));
     set_status_text(object, "health_why", node->fit_why);
@@ -272,7 +272,7 @@ static json_t *move_json(
     int i;
 
     set_int(object, "id", move->id);
-    set_status_text(object, "kind", group_plan_name(move->kind));
+    set_status_text(object, "kind", group_move_name(move->kind));
     set_node(object, "from", group, move->from);
     set_node(object, "target", group, move->target);
     set_int(object, "epoch", group->epoch);
@@ -311,11 +311,11 @@ static json_t *would_json(const struct moment *moment, const struct group *group
     const struct group_would *would = group->would;
     json_t *object;
 
-    if (would->kind == GROUP_PLAN_NONE) {
+    if (would->kind == GROUP_MOVE_NONE) {
         return json_null();
     }
     object = json_object();
-    set_status_text(object, "kind", group_plan_name(would->kind));
+    set_status_text(object, "kind", group_move_name(would->kind));
     set_node(object, "from", group, would->from);
     set_node(object, "target", group, would->target);
     set(object, "time", control_json_time(moment->wall_ms - ago_ms(moment, would->at_ms)));
@@ -357,7 +357,7 @@ static const char *reason_without_etcd(const struct controller *controller)
     struct controller_sight sight;
 
     controller_sight(controller, &sight);
-    if (sight.failsafe_holder != GROUP_NOBODY) {
+    if (sight.failsafe_owner != GROUP_NOBODY) {
         return "the active node can't reach etcd, and keeps the baton by failsafe";
     }
     return sight.stale_ms > 0
@@ -403,7 +403,7 @@ static json_t *decision_json(const struct controller *controller)
     const struct decision_row *row = group_decision(group);
     const char *instead = reason_without_etcd(controller);
     bool badly = row->order == DECISION_WAIT && (row->needs & DECISION_SERVES) != 0 &&
-                 group->holder != GROUP_NOBODY && group->node[group->holder].state == FSM_DEGRADED;
+                 group->owner != GROUP_NOBODY && group->node[group->owner].state == FSM_DEGRADED;
     json_t *object = json_object();
 
     set_int(object, "row", row->id);
@@ -439,7 +439,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     set_status_text(object, "name", group->name);
     set(object, "addresses", addresses_json(site));
     set_status_text(object, "phase", group->phase == GROUP_SETTLING ? "settling" : "running");
-    set_node(object, "active_node", group, group->holder);
+    set_node(object, "active_node", group, group->owner);
     set_int(object, "epoch", group->epoch);
     node_view_service(controller, &service);
     set_status_text(object, "serves", group_answer_name(node_view_serves(controller)));
@@ -465,7 +465,7 @@ json_t *control_json_group(const struct controller *controller, struct world *wo
     }
     set(object, "nodes", nodes);
     set(object, "move",
-        group->move.kind != GROUP_PLAN_NONE ? move_json(&moment, group, &group->move)
+        group->move.kind != GROUP_MOVE_NONE ? move_json(&moment, group, &group->move)
                                             : json_null());
     set(object, "waiting", waiting_json(&moment, controller));
     set(object, "policy", policy_json(controller_policy(controller)));
@@ -511,7 +511,7 @@ json_t *control_json_plan_event(
     json_t *object = event_json("plan", controller, &moment);
 
     set_int(object, "plan", plan->id);
-    set_status_text(object, "kind", group_plan_name(plan->kind));
+    set_status_text(object, "kind", group_move_name(plan->kind));
     set_node(object, "from", group, plan->from);
     set_node(object, "target", group, plan->target);
     set_int(object, "steps", plan->n_steps);
@@ -525,8 +525,8 @@ static void step_news_fill(
     const struct group_move *plan = &group->move;
 
     set_int(object, "plan", plan->id);
-    if (plan->kind != GROUP_PLAN_NONE) { /* its last step's end is told after it is over */
-        set_status_text(object, "kind", group_plan_name(plan->kind));
+    if (plan->kind != GROUP_MOVE_NONE) { /* its last step's end is told after it is over */
+        set_status_text(object, "kind", group_move_name(plan->kind));
     }
     set_int(object, "step", news->step);
     set_int(object, "steps", plan->n_steps);

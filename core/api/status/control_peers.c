@@ -71,9 +71,9 @@ static json_t *failsafe_json(
     return json_pack(
         "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_serves_by_consent(group), "asks",
         lease->asks_peers, "vouched_ago_ms", ago(now_ms, lease->consent_ms), "error",
-        text_or_null(lease->peers_error), "active_node",
-        node_or_null(group, sight->failsafe_holder), "asked_ago_ms",
-        sight->failsafe_holder != GROUP_NOBODY ? json_integer(sight->asked_ago_ms) : json_null());
+        text_or_null(lease->peers_error), "active_node", node_or_null(group, sight->failsafe_owner),
+        "asked_ago_ms",
+        sight->failsafe_owner != GROUP_NOBODY ? json_integer(sight->asked_ago_ms) : json_null());
 }
 
 json_t *control_json_peers(const struct controller *controller, struct world *world)
@@ -91,8 +91,8 @@ json_t *control_json_peers(const struct controller *controller, struct world *wo
     controller_sight(controller, &sight);
     return json_pack(
         "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "self", node_or_null(group, p->self),
-        "decides", node_or_null(group, p->holder), "told", p->has_snapshot, "mine", p->mine,
-        "stranger", p->holder == GROUP_STRANGER, "alive", alive_json(controller), "promised_for_ms",
+        "decides", node_or_null(group, p->owner), "told", p->has_snapshot, "mine", p->mine,
+        "stranger", p->owner == GROUP_STRANGER, "alive", alive_json(controller), "promised_for_ms",
         left(now_ms, p->consent_given_ms), "lease", lease_json(p, &lease, now_ms), "guardian",
         guardian_json(&lease, now_ms), "failsafe", failsafe_json(group, &lease, &sight, now_ms),
         "stale_ms", sight.stale_ms > 0 ? json_integer(sight.stale_ms) : json_null(), "blind",
@@ -104,7 +104,7 @@ json_t *control_json_peers(const struct controller *controller, struct world *wo
 static json_t *passed_json(const struct group *group)
 {
     return json_pack(
-        "{s:b,s:o}", "passed_on", 1, "decides", node_or_null(group, group->peers->holder));
+        "{s:b,s:o}", "passed_on", 1, "decides", node_or_null(group, group->peers->owner));
 }
 
 /* All that the steps of a move may take by the policy's own deadlines. */
@@ -125,12 +125,12 @@ static int64_t patience_ms(const struct policy_table *table)
 static bool settled(const struct control_wait *wait, bool *completed)
 {
     const struct group *group = controller_group(wait->controller);
-    int holder = group->holder;
+    int owner = group->owner;
 
-    if (holder < 0 || group->epoch <= wait->epoch || group->node[holder].state != FSM_ACTIVE) {
+    if (owner < 0 || group->epoch <= wait->epoch || group->node[owner].state != FSM_ACTIVE) {
         return false;
     }
-    *completed = wait->wanted >= 0 ? holder == wait->wanted : holder != wait->from;
+    *completed = wait->wanted >= 0 ? owner == wait->wanted : owner != wait->from;
     return true;
 }
 
@@ -144,7 +144,7 @@ static void look(struct control_client *client)
     if (settled(wait, &completed)) {
         snprintf(
             text, sizeof text, completed ? "%s holds it and is active" : "%s holds it instead",
-            group_node_name(group, group->holder));
+            group_node_name(group, group->owner));
         control_wait_verdict(client, completed, text);
     } else if (world_now_ms(client->control->setup.world) >= wait->until_ms) {
         control_wait_verdict(

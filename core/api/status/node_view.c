@@ -77,13 +77,13 @@ void node_view_service(const struct controller *controller, struct controller_se
 
     controller_sight(controller, &sight);
     controller_service(controller, out);
-    if (sight.failsafe_holder != GROUP_NOBODY ||
-        (sight.stale_ms > 0 && group->holder != peers->self)) {
+    if (sight.failsafe_owner != GROUP_NOBODY ||
+        (sight.stale_ms > 0 && group->owner != peers->self)) {
         *out = (struct controller_service){SERVICE_IN_DOUBT, GROUP_NOBODY,
                                            "The state in etcd is out of date"};
     } else if (
         out->level > SERVICE_IN_DOUBT && peers != NULL &&
-        (peers->holder == GROUP_STRANGER || (peers->holder == peers->self && !peers->mine))) {
+        (peers->owner == GROUP_STRANGER || (peers->owner == peers->self && !peers->mine))) {
         *out = (struct controller_service){
             SERVICE_IN_DOUBT, GROUP_NOBODY,
             "The lease in etcd belongs to an earlier batond, or to an unknown server"};

@@ -187,11 +187,11 @@ static void say_standbys(const json_t *group, struct verdict *verdict)
         SAY(verdict->text, "Baton can't tell whether %s %s ready.", unsure,
             n_unsure == 1 ? "is" : "are");
     } else {
-        SAY(verdict->text, "No %sserver is ready.", holder_of(group) != NULL ? "other " : "");
+        SAY(verdict->text, "No %sserver is ready.", owner_of(group) != NULL ? "other " : "");
     }
 }
 
-/* The first node that is neither the holder nor a standby nor in maintenance, or NULL. */
+/* The first node that is neither the owner nor a standby nor in maintenance, or NULL. */
 static const json_t *first_unwell(const json_t *group)
 {
     const json_t *node;
@@ -275,7 +275,7 @@ static bool judge_silence(const json_t *group, struct verdict *verdict)
 static bool judge_hold(const json_t *group, struct verdict *verdict)
 {
     const json_t *hold = json_object_get(group, "blocked");
-    const json_t *cause = holder_of(group) != NULL ? holder_of(group) : first_unwell(group);
+    const json_t *cause = owner_of(group) != NULL ? owner_of(group) : first_unwell(group);
     const char *name = text_of(group, "name"), *node = text_of(hold, "node");
 
     if (!json_is_object(hold)) {
@@ -321,7 +321,7 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
     return true;
 }
 
-/* A Baton on every node, and this one or the holder can't reach etcd. */
+/* A Baton on every node, and this one or the owner can't reach etcd. */
 static bool judge_sight(const json_t *group, struct verdict *verdict)
 {
     const json_t *peers = json_object_get(group, "peers");
@@ -352,7 +352,7 @@ static bool judge_sight(const json_t *group, struct verdict *verdict)
         }
     } else {
         verdict->level =
-            is(holder_of(group), "state", "Active") ? VERDICT_WARNING : VERDICT_CRITICAL;
+            is(owner_of(group), "state", "Active") ? VERDICT_WARNING : VERDICT_CRITICAL;
         SAY(verdict->text, "It can't fail over: %s has not reached etcd for %s%s.", self, stale,
             is_set(failsafe, "serves") ? ", and serves by failsafe" : "");
     }
@@ -396,9 +396,9 @@ static bool judge_move(const json_t *group, struct verdict *verdict)
         SAY(verdict->text, "Baton is %s on %s%s.",
             stopped ? "making sure that it has stopped" : "stopping it", target,
             stopped || is(group, "active_node", target) ? "" : ", which is not the active node");
-    } else if (is(group, "active_node", target) && !is(holder_of(group), "state", "Active")) {
+    } else if (is(group, "active_node", target) && !is(owner_of(group), "state", "Active")) {
         verdict->level = VERDICT_CRITICAL;
-        say_trouble(group, holder_of(group), verdict);
+        say_trouble(group, owner_of(group), verdict);
         SAY(verdict->text, "Baton is repairing it there.");
     } else {
         return false;
@@ -456,17 +456,17 @@ static bool judge_maintenance(const json_t *group, struct verdict *verdict)
 
 static bool judge_service(const json_t *group, struct verdict *verdict)
 {
-    const json_t *holder = holder_of(group);
+    const json_t *owner = owner_of(group);
 
     if (first_with(group, "nodes", "state", "Active") != NULL && !is(group, "serves", "no")) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (holder != NULL && (!is_set(group, "paused") || !is(group, "serves", "yes"))) {
-        say_trouble(group, holder, verdict);
-    } else if (holder == NULL && is(group, "serves", "unsure")) {
+    if (owner != NULL && (!is_set(group, "paused") || !is(group, "serves", "yes"))) {
+        say_trouble(group, owner, verdict);
+    } else if (owner == NULL && is(group, "serves", "unsure")) {
         SAY(verdict->text, "%s.", text_of(group, "serves_why"));
-    } else if (holder == NULL) {
+    } else if (owner == NULL) {
         add_last_start_failure(group, verdict);
     }
     if (judge_pause(group, verdict) || (first_with(group, "nodes", "state", "Standby") == NULL &&

@@ -60,7 +60,7 @@ static inline const json_t *first_with(
     return NULL;
 }
 
-static inline const json_t *holder_of(const json_t *group)
+static inline const json_t *owner_of(const json_t *group)
 {
     return first_with(group, "nodes", "name", text_of(group, "active_node"));
 }

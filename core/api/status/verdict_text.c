@@ -81,7 +81,7 @@ static void put_figures(FILE *out, const json_t *group, bool alone)
 
     fprintf(
         out, " '%s%sactive'=%d;;1:;0;1", name, gap,
-        strcmp(text_of(holder_of(group), "state"), "Active") == 0);
+        strcmp(text_of(owner_of(group), "state"), "Active") == 0);
     fprintf(
         out, " '%s%smoves'=%d;;;0;%d", name, gap, (int)number_of(moves, "count"),
         (int)number_of(moves, "max"));
@@ -89,7 +89,7 @@ static void put_figures(FILE *out, const json_t *group, bool alone)
         return;
     }
     fprintf(out, " 'epoch'=%lld", (long long)number_of(group, "epoch"));
-    json_array_foreach(json_object_get(holder_of(group), "probes"), i, probe)
+    json_array_foreach(json_object_get(owner_of(group), "probes"), i, probe)
     {
         int64_t us = number_of(probe, "latency_us");
 
@@ -201,7 +201,7 @@ static void add_group(json_t *result, const json_t *group, const struct verdict 
         result, "Unplanned moves", "Count", NULL,
         json_integer(number_of(json_object_get(group, "moves"), "count")));
     add_channel(result, "Epoch", "Count", NULL, json_integer(number_of(group, "epoch")));
-    json_array_foreach(json_object_get(holder_of(group), "probes"), i, item)
+    json_array_foreach(json_object_get(owner_of(group), "probes"), i, item)
     {
         if (has_latency(item)) {
             char name[80];

@@ -64,7 +64,7 @@ static int tell_probes(struct controller *c, const struct controller_alert *aler
 /* Why is what it wants not done yet? */
 static void find_reason(const struct controller *c, struct controller_alert_answer *answer)
 {
-    bool back = c->group->alerts.wants == GROUP_PLAN_FAILBACK;
+    bool back = c->group->alerts.wants == GROUP_MOVE_FAILBACK;
     enum fsm_state to = back ? FSM_FAILING_BACK : FSM_FAILING_OVER;
     int i;
 
@@ -100,11 +100,11 @@ static void conclude(
 
     snprintf(answer->text, sizeof answer->text, "%s", said->text);
     if (plan->id > plan_before &&
-        (plan->kind == GROUP_PLAN_FAILOVER || plan->kind == GROUP_PLAN_FAILBACK)) {
+        (plan->kind == GROUP_MOVE_FAILOVER || plan->kind == GROUP_MOVE_FAILBACK)) {
         answer->end = CONTROLLER_ALERT_MOVES;
         snprintf(
             answer->text, sizeof answer->text, "a %s from %s to %s begins%s",
-            group_plan_name(plan->kind), group_node_name(c->group, plan->from),
+            group_move_name(plan->kind), group_node_name(c->group, plan->from),
             group_node_name(c->group, plan->target),
             c->group->shadow ? ", but in shadow it is only written down" : "");
     } else if (said->end == GROUP_ALERT_WANTED) {
@@ -136,7 +136,7 @@ void controller_alert(
     struct controller *c = controller;
     struct group_event event = controller_event(c, GROUP_EV_ALERT);
     struct group_alert_answer said;
-    int64_t plan_before = c->group->plan_id;
+    int64_t plan_before = c->group->move_id;
     int listeners;
 
     event.u.alert.down = alert->down;

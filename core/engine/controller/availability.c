@@ -65,10 +65,10 @@ int64_t controller_served_ms(const struct controller *controller)
 /* A peer that is not the active node can't tell a planned move from a failure. */
 static bool may_be_planned(const struct controller *c)
 {
-    enum group_plan_kind kind = c->group->move.kind;
+    enum group_move_kind kind = c->group->move.kind;
 
-    return kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE || kind == GROUP_PLAN_START ||
-           (!controller_watches_all(c) && !controller_watches(c, c->group->holder));
+    return kind == GROUP_MOVE_FAILBACK || kind == GROUP_MOVE_MANUAL || kind == GROUP_MOVE_START ||
+           (!controller_watches_all(c) && !controller_watches(c, c->group->owner));
 }
 
 static void send_notice(struct controller *c, enum group_notice notice, int node, const char *text)
@@ -77,7 +77,7 @@ static void send_notice(struct controller *c, enum group_notice notice, int node
         .kind = GROUP_REC_NOTICE,
         .notice = notice,
         .node = node,
-        .plan_kind = (int)c->group->move.kind};
+        .move_kind = (int)c->group->move.kind};
 
     text_copy(record.text, sizeof record.text, text);
     controller_tell(c, &record);
@@ -92,7 +92,7 @@ static void report_stopped_instances(struct controller *c)
 
         if (c->availability.unexpected[i] && group_is_clear(n) && n->serving != GROUP_YES) {
             snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
-            send_notice(c, GROUP_NOTICE_ROGUE, i, text);
+            send_notice(c, GROUP_NOTICE_UNEXPECTED, i, text);
             c->availability.unexpected[i] = false;
         }
     }
@@ -139,11 +139,11 @@ void availability_review(struct controller *c)
 void availability_record(struct controller *c, const struct group_record *record)
 {
     struct availability *a = &c->availability;
-    enum group_plan_kind kind = (enum group_plan_kind)record->plan_kind;
+    enum group_move_kind kind = (enum group_move_kind)record->move_kind;
 
-    if (record->kind == GROUP_REC_PLAN_BEGIN &&
-        (kind == GROUP_PLAN_FAILOVER || kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE ||
-         kind == GROUP_PLAN_START)) {
+    if (record->kind == GROUP_REC_MOVE_BEGIN &&
+        (kind == GROUP_MOVE_FAILOVER || kind == GROUP_MOVE_FAILBACK || kind == GROUP_MOVE_MANUAL ||
+         kind == GROUP_MOVE_START)) {
         a->moved_from = record->from >= 0 ? record->from : a->server;
     } else if (
         (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_TRANSITION) &&
@@ -159,7 +159,7 @@ void availability_nodes(
     enum group_notice notice = record->notice;
 
     *old_node = *new_node = GROUP_NOBODY;
-    if (record->kind == GROUP_REC_PLAN_BEGIN || notice == GROUP_NOTICE_FAILOVER ||
+    if (record->kind == GROUP_REC_MOVE_BEGIN || notice == GROUP_NOTICE_FAILOVER ||
         notice == GROUP_NOTICE_FAILBACK || notice == GROUP_NOTICE_COMPLETED ||
         notice == GROUP_NOTICE_CANCELLED || notice == GROUP_NOTICE_FAILED) {
         *old_node = c->availability.moved_from;
@@ -176,7 +176,7 @@ void availability_start(struct controller *c, const struct group_memory *memory,
 
     c->availability.start_failure = memcpy(memory_zeroed(1, size), memory->start_failure, size);
     c->availability.level = SERVICE_IN_DOUBT;
-    c->availability.server = memory->holder;
+    c->availability.server = memory->owner;
     c->availability.moved_from = GROUP_NOBODY;
     c->availability.served_ms = world_now_ms(c->world);
 }

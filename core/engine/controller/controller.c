@@ -44,7 +44,7 @@ void controller_tell(struct controller *c, const struct group_record *news)
         c->news(c->news_arg, c, news);
     }
     if (group_record_is_notice(news)) {
-        if (news->notice == GROUP_NOTICE_ROGUE) {
+        if (news->notice == GROUP_NOTICE_UNEXPECTED) {
             c->availability.unexpected[news->node] = true;
         }
         drill_heard(c, news->notice, news->text);

@@ -201,7 +201,7 @@ void controller_lease(const struct controller *controller, struct controller_lea
 struct controller_sight {
     int64_t current_ms;   /* When the store's news was last known to be current. */
     int64_t stale_ms;     /* Age of the store's last news if it is too old to trust, else 0. */
-    int failsafe_holder;  /* Another node that keeps the baton by our consent, or GROUP_NOBODY. */
+    int failsafe_owner;   /* Another node that keeps the baton by our consent, or GROUP_NOBODY. */
     int64_t asked_ago_ms; /* How long ago that node asked for it. */
     bool blind; /* Another node held the baton last, or may have, and we can't see if it serves. */
 };

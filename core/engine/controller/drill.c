@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define DRILL_STAY_MS   3000   /* there at least, for the probes to look at it */
-#define DRILL_BACK_MS   180000 /* there at most, for the old holder to be fit again */
+#define DRILL_BACK_MS   180000 /* there at most, for the old owner to be fit again */
 #define DRILL_ANSWER_MS 3000   /* after a move, for clients to be answered */
 
 static void drill_beat(void *arg, uint64_t request, const struct world_result *result);
@@ -84,7 +84,7 @@ static void done(struct controller *c)
     drill_end(c, GROUP_DRILL_DONE, text);
 }
 
-/* The old holder does not have it back. */
+/* The old owner does not have it back. */
 static void stays_there(struct controller *c, const char *why)
 {
     const struct group *g = c->group;
@@ -93,7 +93,7 @@ static void stays_there(struct controller *c, const char *why)
 
     snprintf(
         text, sizeof text, "the service is on %.40s, and was not moved back to %.40s: %.150s",
-        group_node_name(g, g->holder), group_node_name(g, says->home), why);
+        group_node_name(g, g->owner), group_node_name(g, says->home), why);
     drill_end(c, GROUP_DRILL_FAILED, text);
 }
 
@@ -153,7 +153,7 @@ static enum baton_err order_move(struct controller *c, int node, struct baton_er
         outage_probe_end(c);
         return err;
     }
-    d->plan_id = c->group->plan_id;
+    d->move_id = c->group->move_id;
     d->began_ms = world_now_ms(c->world);
     d->over_ms = 0;
     return BATON_OK;
@@ -168,7 +168,7 @@ static bool is_over(struct controller *c)
     int64_t now = world_now_ms(c->world);
 
     if (d->over_ms == 0) {
-        if (plan->kind != GROUP_PLAN_NONE && plan->id == d->plan_id) {
+        if (plan->kind != GROUP_MOVE_NONE && plan->id == d->move_id) {
             return false;
         }
         d->over_ms = now;
@@ -186,7 +186,7 @@ static bool is_over(struct controller *c)
 
 static bool serves(const struct group *g, int node)
 {
-    return g->holder == node && g->node[node].state == FSM_ACTIVE;
+    return g->owner == node && g->node[node].state == FSM_ACTIVE;
 }
 
 /* What stands against the way back; "" where nothing does. */
@@ -240,16 +240,16 @@ static void stay(struct controller *c)
     int64_t stayed_ms = world_now_ms(c->world) - d->over_ms;
     char why[GROUP_TEXT_MAX * 2];
 
-    if (g->move.from == d->says.away && g->move.kind != GROUP_PLAN_NONE) {
+    if (g->move.from == d->says.away && g->move.kind != GROUP_MOVE_NONE) {
         stays_there(c, "something else moves it");
         return;
     }
-    if (g->holder != d->says.away || g->paused || g->hold != GROUP_HOLD_NONE) {
+    if (g->owner != d->says.away || g->paused || g->hold != GROUP_HOLD_NONE) {
         snprintf(
             why, sizeof why, "%s",
-            g->holder != d->says.away ? "something else moved it"
-            : g->paused               ? "the group was paused"
-                                      : g->hold_why);
+            g->owner != d->says.away ? "something else moved it"
+            : g->paused              ? "the group was paused"
+                                     : g->hold_why);
         stays_there(c, why);
         return;
     }
@@ -388,12 +388,12 @@ static enum baton_err find_standby(const struct group *g, int *standby, struct b
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != g->holder && g->node[i].fit == GROUP_YES && g->node[i].state == FSM_STANDBY) {
+        if (i != g->owner && g->node[i].fit == GROUP_YES && g->node[i].state == FSM_STANDBY) {
             *standby = i;
             return BATON_OK;
         }
     }
-    other = &g->node[g->holder == 0];
+    other = &g->node[g->owner == 0];
     return baton_fail(
         error, BATON_REFUSED, "no standby is fit for a drill: %s is %s: %s", other->name,
         other->fit == GROUP_YES ? "not seen standing by" : "not fit",
@@ -416,12 +416,11 @@ static enum baton_err may_now(const struct controller *c, int *standby, struct b
     if (err != BATON_OK) {
         return err;
     }
-    if (g->holder == GROUP_NOBODY || !serves(g, g->holder) ||
-        g->node[g->holder].serving != GROUP_YES) {
+    if (g->owner == GROUP_NOBODY || !serves(g, g->owner) ||
+        g->node[g->owner].serving != GROUP_YES) {
         return baton_fail(
             error, BATON_REFUSED, "a drill needs a holder that serves and is fit, and %s %s",
-            group_node_name(g, g->holder),
-            g->holder == GROUP_NOBODY ? "holds the baton" : "is not");
+            group_node_name(g, g->owner), g->owner == GROUP_NOBODY ? "owns the group" : "is not");
     }
     err = find_standby(g, standby, error);
     return err == BATON_OK ? is_ready(c, error) : err;
@@ -431,7 +430,7 @@ enum baton_err drill_begin(
     struct controller *c, const char *by, const char *reason, struct baton_error *error)
 {
     struct drill *d = &c->drill;
-    int standby = GROUP_NOBODY, home = c->group->holder;
+    int standby = GROUP_NOBODY, home = c->group->owner;
     char text[GROUP_TEXT_MAX];
     enum baton_err err = may_now(c, &standby, error);
 
@@ -464,14 +463,14 @@ static void interrupted(struct controller *c)
 {
     char text[GROUP_TEXT_MAX];
 
-    if (c->group->phase == GROUP_SETTLING || c->group->move.kind != GROUP_PLAN_NONE) {
+    if (c->group->phase == GROUP_SETTLING || c->group->move.kind != GROUP_MOVE_NONE) {
         drill_arm(c, DRILL_LOOK_MS);
         return;
     }
     snprintf(
         text, sizeof text, "batond ended while it was under way; %s has the baton",
-        group_node_name(c->group, c->group->holder));
-    drill_tell(c, GROUP_DRILL_FAILED, c->group->holder, NULL, text);
+        group_node_name(c->group, c->group->owner));
+    drill_tell(c, GROUP_DRILL_FAILED, c->group->owner, NULL, text);
 }
 
 static void drill_beat(void *arg, uint64_t request, const struct world_result *result)

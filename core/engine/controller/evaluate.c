@@ -133,7 +133,7 @@ static void judge_transitions(struct controller *c)
             struct controller_why *why = &c->why[c->n_why];
             struct policy_verdict verdict;
 
-            if (node == c->group->holder) {
+            if (node == c->group->owner) {
                 continue;
             }
             if (policy_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {

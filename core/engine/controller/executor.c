@@ -80,8 +80,8 @@ static void tell_step(struct controller *c, const struct group_effect *effect)
     struct group_record runs = {
         .kind = GROUP_REC_STEP_RUNS,
         .epoch = ref->epoch,
-        .plan_id = ref->step >= 0 ? c->group->move.id : 0,
-        .plan_kind = (int)c->group->move.kind,
+        .move_id = ref->step >= 0 ? c->group->move.id : 0,
+        .move_kind = (int)c->group->move.kind,
         .node = effect->u.run.node,
         .step = ref->step,
         .attempt = ref->attempt,
@@ -184,8 +184,8 @@ static void tell_notice(
 {
     struct group_record notice = *record;
 
-    notice.plan_kind =
-        ended != NULL && ended->node == record->node ? ended->plan_kind : (int)c->group->move.kind;
+    notice.move_kind =
+        ended != NULL && ended->node == record->node ? ended->move_kind : (int)c->group->move.kind;
     controller_tell(c, &notice);
     if (notice.notice == GROUP_NOTICE_CANCELLED) {
         forward_cancelled(c, notice.text);
@@ -216,10 +216,10 @@ void executor_effects(struct controller *c, const struct group_effects *effects)
         switch (effect->kind) {
         case GROUP_DO_RECORD:
             keep_record(c, &effect->u.record, ended);
-            if (effect->u.record.kind == GROUP_REC_PLAN_END &&
-                effect->u.record.plan_kind != (int)GROUP_PLAN_EVICT) {
+            if (effect->u.record.kind == GROUP_REC_MOVE_END &&
+                effect->u.record.move_kind != (int)GROUP_MOVE_EVICT) {
                 ended = &effect->u.record;
-            } else if (effect->u.record.kind == GROUP_REC_PLAN_BEGIN) {
+            } else if (effect->u.record.kind == GROUP_REC_MOVE_BEGIN) {
                 ended = NULL;
             }
             break;

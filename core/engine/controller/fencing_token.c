@@ -1,6 +1,6 @@
 /* Every grant is remembered by the nodes, and asked for: at the start, with each new epoch, every
  * half minute; and before anything is started or evicted, so that what another controller has done
- * a moment ago is not undone. In a planned move that is before the old holder stops, so that nobody
+ * a moment ago is not undone. In a planned move that is before the old owner stops, so that nobody
  * waits for it. What they say goes to the group. */
 #include "internal.h"
 
@@ -164,24 +164,24 @@ static int asked_before(const struct controller *c, const struct group_effect *e
     const struct group *g = c->group;
     int node = effect->u.run.node;
 
-    if (g->intent.kind == GROUP_PLAN_NONE && g->operation.row->order != DECISION_REPAIR &&
+    if (g->intent.kind == GROUP_MOVE_NONE && g->operation.row->order != DECISION_REPAIR &&
         g->operation.cursor == 0) {
         return node;
     }
     if (effect->u.run.kind != GROUP_STEP_START) {
-        node = g->intent.kind != GROUP_PLAN_NONE ? g->intent.target : GROUP_NOBODY;
+        node = g->intent.kind != GROUP_MOVE_NONE ? g->intent.target : GROUP_NOBODY;
     }
     return node == GROUP_NOBODY || is_fresh(c, node) ? GROUP_NOBODY : node;
 }
 
-/* What comes before a start waits for the target's answer only where the holder still serves. */
+/* What comes before a start waits for the target's answer only where the owner still serves. */
 static bool waits(const struct controller *c, const struct group_effect *effect)
 {
-    enum group_plan_kind intent = c->group->intent.kind;
+    enum group_move_kind intent = c->group->intent.kind;
     enum group_step_kind kind = effect->u.run.kind;
 
-    return kind == GROUP_STEP_START || intent == GROUP_PLAN_NONE ||
-           (kind == GROUP_STEP_STOP && intent != GROUP_PLAN_FAILOVER);
+    return kind == GROUP_STEP_START || intent == GROUP_MOVE_NONE ||
+           (kind == GROUP_STEP_STOP && intent != GROUP_MOVE_FAILOVER);
 }
 
 bool fencing_token_hold(struct controller *c, const struct group_effect *effect)

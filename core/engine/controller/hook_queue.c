@@ -32,7 +32,7 @@ static struct hook_call call_of(const struct controller *c, const struct group_r
     const struct group *g = c->group;
     struct hook_call call = {
         .record = *record,
-        .holder = g->holder,
+        .owner = g->owner,
         .epoch = g->epoch,
         .wall_ms = c->world->ops->wall_ms(c->world),
         .hold = g->hold};
@@ -51,7 +51,7 @@ static uint64_t start_hooks(
     world_done_fn *done, void *arg)
 {
     const struct group_record *record = &call->record;
-    enum group_plan_kind plan = (enum group_plan_kind)record->plan_kind;
+    enum group_move_kind plan = (enum group_move_kind)record->move_kind;
     bool moved = record->kind == GROUP_REC_TRANSITION;
     bool ends = record->notice == GROUP_NOTICE_MAINTENANCE && record->value[0] != 0;
     char epoch[24], until[DATE_SIZE];
@@ -61,14 +61,14 @@ static uint64_t start_hooks(
         {"EVENT", event},
         {"GROUP", c->group->name},
         {"NODE", name_or_empty(c->group, record->node)},
-        {"ACTIVE_NODE", name_or_empty(c->group, call->holder)},
+        {"ACTIVE_NODE", name_or_empty(c->group, call->owner)},
         {"OLD_NODE", name_or_empty(c->group, call->old_node)},
         {"NEW_NODE", name_or_empty(c->group, call->new_node)},
         {"EPOCH", epoch},
         {"BLOCKED", call->hold == GROUP_HOLD_NONE ? "" : group_hold_name(call->hold)},
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
         {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
-        {"PLAN", plan == GROUP_PLAN_NONE ? "" : group_plan_name(plan)},
+        {"PLAN", plan == GROUP_MOVE_NONE ? "" : group_move_name(plan)},
         {"UNTIL", ends ? date_text(record->value[0], false, until) : ""},
         {"WHY", record->text},
         {"HEADLINE", headline != NULL ? headline : ""},
@@ -92,7 +92,7 @@ uint64_t hook_ask(
 {
     struct hook_call call = call_of(
         c, &(struct group_record){
-               .kind = GROUP_REC_PLAN_BEGIN, .node = plan->target, .plan_kind = (int)plan->kind});
+               .kind = GROUP_REC_MOVE_BEGIN, .node = plan->target, .move_kind = (int)plan->kind});
 
     snprintf(call.record.text, sizeof call.record.text, "%s", plan->why);
     return start_hooks(c, &call, "before-move", timeout_ms, done, arg);

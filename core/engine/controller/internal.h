@@ -2,7 +2,7 @@
  *
  *   controller.c      life, commands, reload, the one way of an event into the group
  *   schedule.c        probes and looks: when, and what came of them
- *   tripwire.c        what tells at once that the holder's service ends, and what that says
+ *   tripwire.c        what tells at once that the owner's service ends, and what that says
  *   evaluate.c        the policy's verdicts, remedies and proposals
  *   executor.c        the group's effects carried out: steps, notices
  *   alert.c           what monitoring systems outside say, and what came of it
@@ -94,7 +94,7 @@ struct record_queue {
 /* A record for hooks, with how the group stood when it was told: they may run much later. */
 struct hook_call {
     struct group_record record;
-    int holder;
+    int owner;
     int64_t epoch, wall_ms;
     enum group_hold hold;
     int old_node, new_node; /* of a move or an outage; otherwise GROUP_NOBODY */
@@ -144,7 +144,7 @@ struct keeper_lease {
 struct keeper_snapshot {
     uint64_t request, timer;
     int64_t began_ms, revision; /* of the last snapshot */
-    int holder;
+    int owner;
     bool received, mine, paused,
         waits; /* waits: the group is told when the guardian has answered */
     bool silent;
@@ -152,7 +152,7 @@ struct keeper_snapshot {
         current_ms; /* When the last snapshot was last known to be current; at first, the start. */
     struct group_member *member[GROUP_NODES_MAX]; /* of each other node, owned; NULL: no lease */
     int64_t epoch, granted_at;
-    enum group_plan_kind how;
+    enum group_move_kind how;
     bool passed;
     char why[GROUP_TEXT_MAX], paused_why[GROUP_TEXT_MAX];
     char left_out[GROUP_TEXT_MAX]; /* what could not be read of the last snapshot, as it was told */
@@ -194,7 +194,7 @@ struct keeper_consent {
     bool granted; /* the last round succeeded */
     char why[GROUP_TEXT_MAX];
     uint64_t listen;  /* or the answer */
-    int given_to;     /* The holder that got our consent last. */
+    int given_to;     /* The owner that got our consent last. */
     int64_t given_ms; /* When it got that; 0: never. */
 };
 
@@ -229,7 +229,7 @@ struct keeper_answer { /* ours, to the forwarded command of another Baton */
     uint64_t request;
     int64_t next_ms, handled;      /* handled: the last forwarded command that was dealt with */
     struct lease_answer open;      /* id 0: none */
-    int64_t plan_id;               /* of the move that `handled` began; 0: none */
+    int64_t move_id;               /* of the move that `handled` began; 0: none */
     struct lease_answer cancelled; /* follows `open` if that move is cancelled; id 0: none */
 };
 
@@ -328,7 +328,7 @@ struct drill {
     uint64_t timer;
     char by[GROUP_NAME_MAX * 3], reason[GROUP_TEXT_MAX];
     int64_t looks_ms; /* the next target is looked at since then, and must answer; 0: no more */
-    int64_t plan_id, began_ms, over_ms; /* of the move that runs, or did last; over_ms 0: it runs */
+    int64_t move_id, began_ms, over_ms; /* of the move that runs, or did last; over_ms 0: it runs */
     char heard[GROUP_TEXT_MAX];         /* why it came to nothing */
     struct outage_probe outage_probe;
 };
@@ -403,7 +403,7 @@ void schedule_ask_urgently(struct schedule_slot *slot);
 /* A probe that is never made was told something: that is true until it expires. */
 void schedule_external(struct controller *c, int node, int probe);
 
-/* tripwire.c: after a probe that saw this: the holder of a service that is well has one. */
+/* tripwire.c: after a probe that saw this: the owner of a service that is well has one. */
 void tripwire_tend(struct schedule_slot *slot, enum group_outcome seen);
 void tripwire_cut(struct schedule_slot *slot);
 
@@ -476,7 +476,7 @@ void availability_start(struct controller *c, const struct group_memory *memory,
 void availability_record(struct controller *c, const struct group_record *record);
 /* Sends "down" or "up" if the last events call for it. */
 void availability_review(struct controller *c);
-/* The old and the new node of a notice, or of GROUP_REC_PLAN_BEGIN; GROUP_NOBODY if it has none. */
+/* The old and the new node of a notice, or of GROUP_REC_MOVE_BEGIN; GROUP_NOBODY if it has none. */
 void availability_nodes(
     const struct controller *c, const struct group_record *record, int *old_node, int *new_node);
 void availability_stop(struct controller *c);

@@ -227,9 +227,9 @@ void readiness_loop_recorded(struct controller *c, const struct group_record *re
 {
     int i;
 
-    if (record->kind == GROUP_REC_PLAN_END && record->outcome == (int)GROUP_OK &&
-        (record->plan_kind == (int)GROUP_PLAN_FAILBACK ||
-         record->plan_kind == (int)GROUP_PLAN_MOVE)) {
+    if (record->kind == GROUP_REC_MOVE_END && record->outcome == (int)GROUP_OK &&
+        (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
+         record->move_kind == (int)GROUP_MOVE_MANUAL)) {
         c->ready.drilled_ms = c->world->ops->wall_ms(c->world);
         for (i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
             if (strcmp(readiness_item(c->ready.checks, i)->name, "drill") == 0) {

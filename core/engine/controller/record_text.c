@@ -48,7 +48,7 @@ enum world_level controller_level(const struct group_record *record)
     switch (record->notice) {
     case GROUP_NOTICE_HOLD:
     case GROUP_NOTICE_FAILED:
-    case GROUP_NOTICE_ROGUE:
+    case GROUP_NOTICE_UNEXPECTED:
         return WORLD_ALERT;
     case GROUP_NOTICE_FAILOVER:
     case GROUP_NOTICE_DOWN:

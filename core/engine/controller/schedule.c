@@ -429,16 +429,15 @@ void schedule_ask_urgently(struct schedule_slot *slot)
 enum baton_err controller_announce(struct controller *controller, struct baton_error *error)
 {
     struct controller *c = controller;
-    int holder = c->group->holder, i;
+    int owner = c->group->owner, i;
 
-    if (holder < 0) {
-        return baton_fail(
-            error, BATON_REFUSED, "nobody holds the baton, so nobody has the address");
+    if (owner < 0) {
+        return baton_fail(error, BATON_REFUSED, "nobody owns the group, so nobody has the address");
     }
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *slot = &c->slot[i];
 
-        if (slot->node == holder && slot->probe != CONTROLLER_LOOK &&
+        if (slot->node == owner && slot->probe != CONTROLLER_LOOK &&
             strcmp(c->group->rules.probe[slot->probe].name, CONTROLLER_ANNOUNCED) == 0) {
             if (!slot->busy) {
                 schedule_ask_urgently(slot);
@@ -451,8 +450,7 @@ enum baton_err controller_announce(struct controller *controller, struct baton_e
         "its policy has no probe \"" CONTROLLER_ANNOUNCED
         "\" that does it: see floating_ip.announced "
         "in baton-policy(7)%s",
-        !controller_watches(c, holder) ? "; or ask the Baton of the node that has the address"
-                                       : "");
+        !controller_watches(c, owner) ? "; or ask the Baton of the node that has the address" : "");
 }
 
 void schedule_look_now(struct controller *c, int node)

@@ -216,8 +216,8 @@ void controller_service(const struct controller *controller, struct controller_s
     const struct group *g = controller->group;
     struct controller_service other;
 
-    if (g->holder >= 0) {
-        check_node(controller, g->holder, out);
+    if (g->owner >= 0) {
+        check_node(controller, g->owner, out);
     } else {
         /* batond pauses a group whose active node was removed from the configuration. */
         *out = (struct controller_service){g->paused ? SERVICE_UNREACHABLE : SERVICE_DOWN,
@@ -226,11 +226,11 @@ void controller_service(const struct controller *controller, struct controller_s
     for (int i = 0; i < g->n_nodes && out->level != SERVICE_UP; i++) {
         enum group_answer runs = g->node[i].serving;
 
-        if (i != g->holder && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->holder < 0))) {
+        if (i != g->owner && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->owner < 0))) {
             check_node(controller, i, &other);
             *out = other.level < out->level ? other : *out;
         } else if (
-            i != g->holder && runs == GROUP_UNSURE && out->level == SERVICE_DOWN &&
+            i != g->owner && runs == GROUP_UNSURE && out->level == SERVICE_DOWN &&
             (g->paused || !group_is_clear(&g->node[i]))) {
             out->level = SERVICE_UNREACHABLE; /* A person may have started it on that node. */
         }

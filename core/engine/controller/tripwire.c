@@ -1,4 +1,4 @@
-/* A connection to the holder's service that is held open, or its process. That it ends proves
+/* A connection to the owner's service that is held open, or its process. That it ends proves
  * nothing, but is a reason to ask at once instead of at the next beat. */
 #include "internal.h"
 
@@ -56,9 +56,9 @@ void tripwire_tend(struct schedule_slot *slot, enum group_outcome seen)
     int64_t now_ms = world_now_ms(slot->controller->world);
 
     const struct group *g = slot->controller->group;
-    bool moves = g->move.kind != GROUP_PLAN_NONE && g->move.from == slot->node;
+    bool moves = g->move.kind != GROUP_MOVE_NONE && g->move.from == slot->node;
 
-    if (seen != GROUP_OK || g->holder != slot->node || moves) {
+    if (seen != GROUP_OK || g->owner != slot->node || moves) {
         tripwire_cut(slot);
     } else if (is_due(slot, now_ms)) {
         stretch(slot, now_ms);

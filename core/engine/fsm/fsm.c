@@ -21,9 +21,9 @@ static const struct fsm_row rows[] = {
     { 16, UNKNOWN,                 FSM_ADOPTED,   FSM_HOLDS,                             FSM_VERIFIED,  FSM_DEGRADED,      "the record names it as holder, but it is not seen to serve" },
     { 18, UNKNOWN,                 FSM_RESUMED,   FSM_HOLDS,                             FSM_PLANNED_BACK, FSM_FAILING_OVER, "a failover to it was interrupted after the grant and goes on" },
     { 20, UNKNOWN,                 FSM_RESUMED,   FSM_HOLDS | FSM_PLANNED_BACK,          0,             FSM_FAILING_BACK,  "a failback to it was interrupted after the grant and goes on" },
-    { 22, UNKNOWN,                 FSM_PROMOTE,   FSM_IDLE | FSM_HOLDER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that was not seen yet" },
+    { 22, UNKNOWN,                 FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that was not seen yet" },
     { 30, STANDBY,                 FSM_UNFIT,     0,                                     0,             FSM_DEGRADED,      "a node that can't serve is no candidate" },
-    { 32, STANDBY,                 FSM_PROMOTE,   FSM_IDLE | FSM_HOLDER_GONE,            0,             FSM_FAILING_OVER,  "the holder is given up, this one takes over" },
+    { 32, STANDBY,                 FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE,            0,             FSM_FAILING_OVER,  "the holder is given up, this one takes over" },
     { 34, STANDBY,                 FSM_RECLAIM,   FSM_IDLE | FSM_PREFERRED | FSM_REACHABLE, 0,          FSM_FAILING_BACK,  "the preferred node is fit again and takes the service back" },
     { 40, ACTIVE,                  FSM_UNFIT,     FSM_HOLDS,                             0,             FSM_DEGRADED,      "impaired, but still the one allowed to serve" },
     { 42, ACTIVE,                  FSM_RELEASED,  FSM_OUT,                               FSM_HOLDS,     FSM_STANDBY,       "it stopped in order and gave the baton up" },
@@ -32,7 +32,7 @@ static const struct fsm_row rows[] = {
     { 52, DEGRADED,                FSM_RECOVERED, FSM_HOLDS | FSM_VERIFIED,              0,             FSM_ACTIVE,        "the holder is fit again and serves" },
     { 54, DEGRADED,                FSM_RELEASED,  FSM_OUT,                               FSM_HOLDS,     FSM_DEGRADED,      "it is confirmed out and gave the baton up" },
     { 56, DEGRADED,                FSM_LOST,      0,                                     FSM_HOLDS,     FSM_DEGRADED,      "the baton was taken from it" },
-    { 58, DEGRADED,                FSM_PROMOTE,   FSM_IDLE | FSM_HOLDER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that is not fit" },
+    { 58, DEGRADED,                FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that is not fit" },
     { 60, FAILING_OVER | FAILING_BACK, FSM_COMPLETED, FSM_HOLDS | FSM_VERIFIED,          0,             FSM_ACTIVE,        "all steps are done, it serves through the floating address" },
     { 62, FAILING_OVER | FAILING_BACK, FSM_CANCELLED, 0,                                 FSM_HOLDS,     FSM_STANDBY,       "ended before the grant: it never had the baton" },
     { 66, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_HOLDS,                            0,             FSM_DEGRADED,      "its start has failed: it owns the group until it is stopped or fenced" },
@@ -70,7 +70,7 @@ static const char *const event_names[FSM_EVENTS] = {
 
 /* In the words of a refusal: "… needs X". */
 static const char *const fact_names[FSM_FACTS] = {
-    "it holds the baton",
+    "it owns the group",
     "no other handover runs",
     "the holder is gone or given up",
     "it is preferred over the holder",
@@ -134,7 +134,7 @@ static size_t fsm_append(char *text, size_t size, size_t used, const char *word)
     return used;
 }
 
-/* "no other handover runs and it is preferred over the holder" */
+/* "no other handover runs and it is preferred over the owner" */
 static void facts_text(char *text, size_t size, unsigned facts)
 {
     size_t used = 0;

@@ -60,7 +60,7 @@ void belief_update(struct group *g, struct group_effects *fx, int node, enum evi
         n->listener[0] = '\0';
         n->stop_fails = 0;
         n->failing_ms = 0;
-        n->rogue_reported = false;
+        n->instance_reported = false;
     }
 }
 
@@ -299,7 +299,7 @@ void belief_read_status(
         summarize(g, node, GROUP_UNSURE, "the answer came too late");
     }
     belief_review(g, fx, node);
-    for (int i = 0; node == g->holder && node_is_up(g, node) && i < g->n_nodes; i++) {
+    for (int i = 0; node == g->owner && node_is_up(g, node) && i < g->n_nodes; i++) {
         belief_update(g, fx, i, EVIDENCE_NOT_MOVED);
     }
     node_answered(g, node);

@@ -8,7 +8,7 @@ struct verdict {
     const char *text;
 };
 
-/* 1: at most one node holds the baton; 4: at most one handover runs. */
+/* 1: at most one node owns the group; 4: at most one handover runs. */
 static struct verdict check_nodes(const struct group *g)
 {
 
@@ -16,14 +16,14 @@ static struct verdict check_nodes(const struct group *g)
         if (!g->node[i].managed) {
             continue; /* what it says of itself may be late */
         }
-        if (g->node[i].state == FSM_ACTIVE && g->holder != i) {
+        if (g->node[i].state == FSM_ACTIVE && g->owner != i) {
             return (struct verdict){1, "a node is Active without the baton"};
         }
-        if (g->node[i].state == FSM_STANDBY && g->holder == i) {
+        if (g->node[i].state == FSM_STANDBY && g->owner == i) {
             return (struct verdict){1, "a node is Standby with the baton"};
         }
         if ((g->node[i].state == FSM_FAILING_OVER || g->node[i].state == FSM_FAILING_BACK) &&
-            (g->intent.kind == GROUP_PLAN_NONE || g->intent.target != i)) {
+            (g->intent.kind == GROUP_MOVE_NONE || g->intent.target != i)) {
             return (struct verdict){4, "a node takes over and no handover to it runs"};
         }
     }
@@ -40,7 +40,7 @@ static struct verdict check_run(const struct group *g, const struct group_effect
         kind != GROUP_STEP_PREPARE) {
         return (struct verdict){8, "a step runs on a node that has a Baton of its own"};
     }
-    if (kind == GROUP_STEP_START && (g->holder != node || effect->u.run.ref.epoch != g->epoch)) {
+    if (kind == GROUP_STEP_START && (g->owner != node || effect->u.run.ref.epoch != g->epoch)) {
         return (struct verdict){2, "a start step runs on a node without the current epoch"};
     }
     if (kind == GROUP_STEP_START && !g->shadow &&
@@ -59,15 +59,15 @@ static struct verdict check_run(const struct group *g, const struct group_effect
 static struct verdict check_record(const struct group *g, const struct group_record *record)
 {
     if (record->kind == GROUP_REC_GRANT) {
-        if (g->shadow && record->plan_id != 0) {
+        if (g->shadow && record->move_id != 0) {
             return (struct verdict){2, "a group in shadow grants the baton"};
         }
         if (record->epoch <= g->checked_epoch) {
             return (struct verdict){3, "a grant does not raise the epoch"};
         }
     }
-    if (record->kind == GROUP_REC_PLAN_BEGIN &&
-        group_is_handover((enum group_plan_kind)record->plan_kind) && facts_paused(g)) {
+    if (record->kind == GROUP_REC_MOVE_BEGIN &&
+        group_is_handover((enum group_move_kind)record->move_kind) && facts_paused(g)) {
         return (struct verdict){6, "a paused group moves"};
     }
     return (struct verdict){0, NULL};

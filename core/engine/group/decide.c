@@ -55,7 +55,7 @@ static int find_rival(const struct group *g, const struct situation_facts *facts
     bool runs = peer != GROUP_NOBODY && peer != node &&
                 (g->node[peer].serving == GROUP_YES || g->node[peer].listener[0] != '\0');
 
-    return runs && node == g->holder ? peer : facts_rival(g, node);
+    return runs && node == g->owner ? peer : facts_rival(g, node);
 }
 
 /* The fact `busy` ends with the operation. */
@@ -65,7 +65,7 @@ static void review_operation(struct group *g, struct group_effects *fx)
     struct situation_facts facts;
     const struct decision_row *row = ask_table(g, &facts);
     bool same = row->order == op->row->order && facts.server[row->server] == op->node;
-    bool starts = op->node == g->holder ? step_starts_resource(g) : operation_is(g, DECISION_START);
+    bool starts = op->node == g->owner ? step_starts_resource(g) : operation_is(g, DECISION_START);
     int rival = starts && !g->shadow ? find_rival(g, &facts) : GROUP_NOBODY;
     char why[GROUP_TEXT_MAX];
 
@@ -109,26 +109,26 @@ static void review_operation(struct group *g, struct group_effects *fx)
 
 /* As what people see an operation that serves no intent; NONE: only as its steps. The
  * retries of a failed stop are not announced as failovers. */
-static enum group_plan_kind find_move_kind(
+static enum group_move_kind find_move_kind(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
-    bool on_owner = facts->server[row->server] == g->holder;
+    bool on_owner = facts->server[row->server] == g->owner;
 
     switch (row->order) {
     case DECISION_START:
-        return on_owner       ? GROUP_PLAN_RESTORE
-               : g->was_owned ? GROUP_PLAN_FAILOVER
-                              : GROUP_PLAN_START;
+        return on_owner       ? GROUP_MOVE_RESTORE
+               : g->was_owned ? GROUP_MOVE_FAILOVER
+                              : GROUP_MOVE_START;
     case DECISION_STOP:
     case DECISION_FENCE:
         return on_owner && (facts->set & DECISION_AWAY) != 0 && row->needs != DECISION_UNPROVEN &&
-                       (row->order == DECISION_FENCE || g->node[g->holder].stop_fails == 0)
-                   ? GROUP_PLAN_FAILOVER
-                   : GROUP_PLAN_EVICT;
+                       (row->order == DECISION_FENCE || g->node[g->owner].stop_fails == 0)
+                   ? GROUP_MOVE_FAILOVER
+                   : GROUP_MOVE_EVICT;
     case DECISION_REPAIR:
-        return GROUP_PLAN_REMEDY;
+        return GROUP_MOVE_REMEDY;
     default:
-        return GROUP_PLAN_NONE;
+        return GROUP_MOVE_NONE;
     }
 }
 
@@ -149,27 +149,27 @@ static void begin_move(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {
-    enum group_plan_kind kind = find_move_kind(g, row, facts);
+    enum group_move_kind kind = find_move_kind(g, row, facts);
     int node = facts->server[row->server];
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, row->why);
-    if (kind == GROUP_PLAN_REMEDY) {
+    if (kind == GROUP_MOVE_REMEDY) {
         SET_TEXT(why, g->repair.why);
         count_repair(g);
-    } else if (kind != GROUP_PLAN_EVICT && g->holder != GROUP_NOBODY) {
-        const struct group_node *owner = &g->node[g->holder];
+    } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
+        const struct group_node *owner = &g->node[g->owner];
 
         FORMAT_TEXT(
             why, "%s does not serve: %s", owner->name,
             owner->shutting_down ? "it is shutting down" : owner->serving_why);
         if (owner->failing_ms != 0 && !owner->proven && !g->shadow) {
-            node_start_failed(g, g->holder); /* The service has died soon after its start. */
+            node_start_failed(g, g->owner); /* The service has died soon after its start. */
         }
     }
     if (group_is_handover(kind)) {
         intent_set(g, fx, (struct group_intent){kind, facts->server[DECISION_NEXT], false}, why);
-    } else if (kind != GROUP_PLAN_NONE) {
+    } else if (kind != GROUP_MOVE_NONE) {
         move_begin(g, fx, kind, node, why);
     }
 }
@@ -177,14 +177,14 @@ static void begin_move(
 static void report_unexpected_instance(
     struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
 {
-    if (node == GROUP_NOBODY || g->shadow || g->node[node].rogue_reported ||
+    if (node == GROUP_NOBODY || g->shadow || g->node[node].instance_reported ||
         !g->node[node].managed || g->node[node].serving != GROUP_YES ||
         (row->needs & (DECISION_OTHER | DECISION_OUT)) != DECISION_OTHER) {
         return;
     }
-    g->node[node].rogue_reported = true;
+    g->node[node].instance_reported = true;
     effects_notice(
-        fx, GROUP_NOTICE_ROGUE, node, "%s serves without the baton: %s", g->node[node].name,
+        fx, GROUP_NOTICE_UNEXPECTED, node, "%s runs an unexpected instance: %s", g->node[node].name,
         row->why);
 }
 
@@ -196,7 +196,7 @@ static const struct decision_row *find_next_row(
 
     if (g->shadow && decision_acts(row) &&
         shadow_reported(
-            g, g->intent.kind != GROUP_PLAN_NONE ? g->intent.kind : find_move_kind(g, row, facts),
+            g, g->intent.kind != GROUP_MOVE_NONE ? g->intent.kind : find_move_kind(g, row, facts),
             facts->server[row->server], g->repair.remedy)) {
         facts->set |= DECISION_BUSY;
         row = decision_take(facts->set);
@@ -219,13 +219,13 @@ static bool follow_row(struct group *g, struct group_effects *fx)
     report_unexpected_instance(g, fx, row, facts.server[DECISION_OTHER_ONE]);
     if (!decision_acts(row)) {
         bool down =
-            g->holder != GROUP_NOBODY && g->node[g->holder].managed && !node_is_up(g, g->holder);
+            g->owner != GROUP_NOBODY && g->node[g->owner].managed && !node_is_up(g, g->owner);
 
         /* A pause waits for the move, and for the start of what a failed move has stopped. */
-        g->pause_at_ms = g->intent.kind != GROUP_PLAN_NONE || down ? g->pause_at_ms : 0;
+        g->pause_at_ms = g->intent.kind != GROUP_MOVE_NONE || down ? g->pause_at_ms : 0;
         return false;
     }
-    if (g->intent.kind == GROUP_PLAN_NONE) {
+    if (g->intent.kind == GROUP_MOVE_NONE) {
         begin_move(g, fx, row, &facts);
     }
     operation_begin(g, row, &facts);
@@ -239,7 +239,7 @@ void decide(struct group *g, struct group_effects *fx)
     }
     while (g->operation.row != NULL ? step_advance(g, fx) : follow_row(g, fx)) {
         if (g->operation.row == NULL) {
-            g->owner->follow(g, fx);
+            g->ownership->follow(g, fx);
         }
     }
     g->repair.why = NULL;

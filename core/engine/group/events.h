@@ -29,7 +29,7 @@ enum group_event_kind {
     GROUP_EV_STORE,   /* what the lease store says */
     GROUP_EV_PROVEN,  /* our lease was renewed, or the others consent; or it is gone */
     GROUP_EV_MEMBER,  /* what a node's own Baton says of it, or that it says nothing any more */
-    GROUP_EV_CONSENT, /* the holder asks us not to take the baton for a while. BATON_OK is the
+    GROUP_EV_CONSENT, /* the owner asks us not to take the baton for a while. BATON_OK is the
  consent; BATON_REFUSED where we serve, hold it or are about to take it */
     GROUP_EV_PREPARE, /* the active node asks whether this node will take over: noted */
 };
@@ -38,8 +38,8 @@ enum group_command {
     GROUP_CMD_FAILOVER = 0, /* to `node` (or GROUP_NOBODY: the best fit one) */
     GROUP_CMD_FAILBACK,     /* to the preferred fit node */
     GROUP_CMD_PAUSE,
-    GROUP_CMD_RESUME,      /* ends a pause and clears a hold */
-    GROUP_CMD_CONFIRM_OUT, /* the operator confirms that `node` is switched off */
+    GROUP_CMD_RESUME,          /* ends a pause and clears a hold */
+    GROUP_CMD_CONFIRM_STOPPED, /* the operator confirms that `node` is switched off */
     GROUP_CMD_MAINTENANCE, /* somebody works on `node`: the service goes elsewhere and stays there
                             */
     GROUP_CMD_MAINTAINED,  /* that is over */
@@ -152,9 +152,9 @@ struct group_event {
         } drill;
         struct {
             int64_t epoch, granted_at; /* as in struct store_snapshot */
-            int holder;
+            int owner;
             bool mine, passed;
-            enum group_plan_kind how;
+            enum group_move_kind how;
             const char *why;
         } store;
         struct {
@@ -170,7 +170,7 @@ struct group_event {
         } member;
         struct {
             int64_t until_ms, epoch;
-            int holder;
+            int owner;
         } consent;
     } u;
 };
@@ -186,12 +186,12 @@ enum group_notice {
     GROUP_NOTICE_COMPLETED,      /* "completed": a handover is done and verified */
     GROUP_NOTICE_CANCELLED,      /* "cancelled": ended before the grant */
     GROUP_NOTICE_FAILED,         /* "failed": undone after the grant */
-    GROUP_NOTICE_ROGUE,          /* "rogue": a node serves without the baton */
+    GROUP_NOTICE_UNEXPECTED,     /* "rogue": a node runs an unexpected instance */
     GROUP_NOTICE_REMEDY,         /* "remedy": a remedy was tried */
     GROUP_NOTICE_HOLD,           /* "hold": no move until somebody decides */
     GROUP_NOTICE_PAUSED,         /* "paused" */
     GROUP_NOTICE_RESUMED,        /* "resumed" */
-    GROUP_NOTICE_ADOPTED,        /* "adopted": start-up found the holder */
+    GROUP_NOTICE_ADOPTED,        /* "adopted": start-up found the owner */
     GROUP_NOTICE_STALE,          /* "stale": a late completion was dropped */
     GROUP_NOTICE_LEASE,          /* "lease": not proven any more, failsafe, proven again */
     GROUP_NOTICE_UNREADY,        /* "unready": a readiness check does not pass */
@@ -215,12 +215,12 @@ enum group_notice {
 enum group_record_kind {
     /* The journal keeps these for ever. */
     GROUP_REC_TRANSITION = 0,
-    GROUP_REC_PLAN_BEGIN,
+    GROUP_REC_MOVE_BEGIN,
     GROUP_REC_STEP_BEGIN,
     GROUP_REC_STEP_END,
-    GROUP_REC_GRANT,   /* node holds the baton with this epoch */
+    GROUP_REC_GRANT,   /* node owns the group with this epoch */
     GROUP_REC_RELEASE, /* nobody holds it */
-    GROUP_REC_PLAN_END,
+    GROUP_REC_MOVE_END,
     GROUP_REC_PAUSE,
     GROUP_REC_RESUME,
     GROUP_REC_HOLD,
@@ -245,18 +245,18 @@ struct group_record {
     enum group_record_kind kind;
     enum group_notice notice; /* NOTICE, TRANSITION */
     int64_t epoch;
-    int64_t plan_id;                /* 0: none */
-    int plan_kind;                  /* enum group_plan_kind */
+    int64_t move_id;                /* 0: none */
+    int move_kind;                  /* enum group_move_kind */
     int node;                       /* or GROUP_NOBODY */
     int step, attempt;              /* -1: none */
     enum group_step_kind step_kind; /* STEP_BEGIN, STEP_RUNS, STEP_END */
-    int from, to;                   /* TRANSITION: states; PLAN_BEGIN: nodes; PROBE: outcomes */
+    int from, to;                   /* TRANSITION: states; MOVE_BEGIN: nodes; PROBE: outcomes */
     int probe;                      /* OBSERVED, PROBE */
     int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
-    int outcome; /* STEP_END, PLAN_END, ANSWER, WRITTEN: enum group_outcome */
+    int outcome; /* STEP_END, MOVE_END, ANSWER, WRITTEN: enum group_outcome */
     /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
      * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node. NOTE
-     * "maintenance", "maintenance-until": the wall time of its begin, of its end. PLAN_BEGIN: 1 if
+     * "maintenance", "maintenance-until": the wall time of its begin, of its end. MOVE_BEGIN: 1 if
      * an operator wants it */
     int64_t value[2];
     char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */

@@ -56,7 +56,7 @@ static bool gave_up(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->holder || n->whole) {
+    if (node != g->owner || n->whole) {
         return false;
     }
     for (int i = 0; i < g->rules.n_remedies && n->failing_ms != 0; i++) {
@@ -87,7 +87,7 @@ static bool serves_unseen(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     enum group_answer own = facts_own(g, node);
 
-    return n->serving == GROUP_UNSURE && node == g->holder && !group_is_clear(n) && n->whole &&
+    return n->serving == GROUP_UNSURE && node == g->owner && !group_is_clear(n) && n->whole &&
            answers(g, node) && (own == GROUP_YES || (own == GROUP_UNSURE && n->fit == GROUP_YES));
 }
 
@@ -109,7 +109,7 @@ static bool wavers(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->holder || group_is_clear(n) || n->listener[0] != '\0' ||
+    if (node != g->owner || group_is_clear(n) || n->listener[0] != '\0' ||
         !operation_gives_way(g)) {
         return false;
     }
@@ -130,7 +130,7 @@ static bool wavers(const struct group *g, int node)
 static int64_t starting_until_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int i = n->whole || node != g->holder ? -1 : belief_find(g, node, GROUP_RESOURCE_STARTING);
+    int i = n->whole || node != g->owner ? -1 : belief_find(g, node, GROUP_RESOURCE_STARTING);
 
     if (i < 0 || n->start_fails > 0 || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0) {
         return 0;
@@ -146,7 +146,7 @@ static int64_t next_stop_ms(const struct group *g, int node)
     if (n->stop_fails == 0) {
         return 0;
     }
-    if (node != g->holder || !node_is_well(g, node)) {
+    if (node != g->owner || !node_is_well(g, node)) {
         return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
     }
     return n->stop_failed_ms + hold_backoff_ms(
@@ -175,9 +175,9 @@ int facts_rival(const struct group *g, int node)
 /* Would a start on the node need a stop, too soon after a requirement has failed on all nodes? */
 static bool awaits_recovery(const struct group *g, int node)
 {
-    return g->now_ms < g->recovery_ms && g->holder != GROUP_NOBODY &&
-           !group_is_clear(&g->node[g->holder]) &&
-           (node != g->holder || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0);
+    return g->now_ms < g->recovery_ms && g->owner != GROUP_NOBODY &&
+           !group_is_clear(&g->node[g->owner]) &&
+           (node != g->owner || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0);
 }
 
 /* A foreign listener can't be stopped and never causes a fence. To the table its node is one that
@@ -186,7 +186,7 @@ static void describe_server(
     const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
     const struct group_node *n = &g->node[node];
-    bool ordered = intent->by_operator && intent->target == node, owns = node == g->holder;
+    bool ordered = intent->by_operator && intent->target == node, owns = node == g->owner;
     bool seen = facts_seen(g, node);
 
     s->seen = seen && (n->listener[0] == '\0' || (!owns && n->serving == GROUP_YES));
@@ -194,7 +194,7 @@ static void describe_server(
     s->clear = group_is_clear(n);
     s->stopped = n->serving == GROUP_NO;
     s->serves = node_is_up(g, node) || serves_unseen(g, node);
-    s->wavers = intent->kind == GROUP_PLAN_NONE && wavers(g, node);
+    s->wavers = intent->kind == GROUP_MOVE_NONE && wavers(g, node);
     s->badly = owns ? n->verdict == GROUP_NO && n->serving != GROUP_NO : n->fit != GROUP_YES;
     s->rests = !ordered && n->start_fails > 0 && g->now_ms < n->start_rest_ms;
     s->stop_rests = facts_stuck(g, node);
@@ -223,10 +223,10 @@ bool facts_paused(const struct group *g)
  * not answer. GROUP_NOBODY if there is none, or its reason is over. */
 static int find_waiting_target(const struct group *g)
 {
-    int rival = facts_rival(g, g->holder);
+    int rival = facts_rival(g, g->owner);
 
-    if (g->holder == GROUP_NOBODY ||
-        (g->node[g->holder].fit != GROUP_NO && g->alerts.wants != GROUP_PLAN_FAILOVER)) {
+    if (g->owner == GROUP_NOBODY ||
+        (g->node[g->owner].fit != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
         return GROUP_NOBODY;
     }
     if (g->hold == GROUP_HOLD_ASK && facts_asks(g) && g->hold_node != g->home &&
@@ -234,21 +234,21 @@ static int find_waiting_target(const struct group *g)
         return g->hold_node;
     }
     return rival != GROUP_NOBODY && !facts_seen(g, rival) && !g->shadow
-               ? admission_best_target(g, g->holder)
+               ? admission_best_target(g, g->owner)
                : GROUP_NOBODY;
 }
 
 void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
 {
-    bool wanted = intent->kind != GROUP_PLAN_NONE;
+    bool wanted = intent->kind != GROUP_MOVE_NONE;
 
     memset(now, 0, sizeof *now);
     now->n_servers = g->n_nodes;
-    now->holder = g->holder;
+    now->owner = g->owner;
     now->ordered = now->stuck = GROUP_NOBODY;
     for (int i = 0; i < g->n_nodes; i++) {
         describe_server(g, intent, i, &now->server[i]);
-        if (now->server[i].stop_rests && (now->stuck == GROUP_NOBODY || now->stuck == g->holder)) {
+        if (now->server[i].stop_rests && (now->stuck == GROUP_NOBODY || now->stuck == g->owner)) {
             now->stuck = i;
         }
     }
@@ -257,13 +257,13 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->asks = !wanted && facts_asks(g);
     now->home = g->home;
     now->worked = g->moved_to;
-    now->repair = g->repair.why != NULL && g->repair.node == g->holder;
+    now->repair = g->repair.why != NULL && g->repair.node == g->owner;
     now->may_fence = g->rules.fence_unconfirmed && g->now_ms >= g->fence_ms &&
                      (g->now_ms >= g->recovery_ms || intent->by_operator);
     now->paused = facts_paused(g) || g->hold == GROUP_HOLD_JOURNAL;
     now->unsure =
         g->phase == GROUP_SETTLING || g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_EPOCH;
-    g->owner->describe(g, intent, now);
+    g->ownership->describe(g, intent, now);
     if (g->shadow) {
         shadow_describe(g, now);
     }

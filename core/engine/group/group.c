@@ -35,14 +35,14 @@ static void recall(struct group *g, const struct group_setup *setup)
 
     g->checked_epoch = memory->epoch;
     g->paused = memory->paused;
-    g->moved_to = memory->seq_max > 0 ? memory->holder : GROUP_NOBODY;
+    g->moved_to = memory->seq_max > 0 ? memory->owner : GROUP_NOBODY;
     g->home = memory->released ? memory->released_node : g->moved_to;
     g->moved_ms =
         memory->granted_wall_ms > 0 ? group_recalled_ms(setup, memory->granted_wall_ms) : INT64_MIN;
     SET_TEXT(
         g->paused_why, memory->paused && memory->paused_why[0] == '\0' ? "before the restart"
                                                                        : memory->paused_why);
-    g->plan_id = memory->plan_id_max;
+    g->move_id = memory->move_id_max;
     g->seq = g->recorded_seq = memory->seq_max;
     /* What a shadow would have done moved nothing. */
     for (int i = 0; i < memory->n_moves && !g->shadow; i++) {
@@ -209,7 +209,7 @@ static enum baton_err take_event(
     case GROUP_EV_MEMBER:
     case GROUP_EV_CONSENT:
     case GROUP_EV_PREPARE:
-        return g->owner->read_event(g, ev, fx, error);
+        return g->ownership->read_event(g, ev, fx, error);
     }
     return BATON_OK;
 }
@@ -234,8 +234,9 @@ static void follow_state(struct group *g, struct group_effects *fx)
     override_review(g, fx);
     alert_review(g, fx);
     maintenance_follow_clock(g, fx);
-    g->owner->follow(g, fx);
-    if (g->phase == GROUP_SETTLING && g->hold != GROUP_HOLD_EPOCH && g->owner->is_settled(g, fx)) {
+    g->ownership->follow(g, fx);
+    if (g->phase == GROUP_SETTLING && g->hold != GROUP_HOLD_EPOCH &&
+        g->ownership->is_settled(g, fx)) {
         g->phase = GROUP_RUNNING;
         intent_resume(g, fx);
     }
@@ -270,9 +271,9 @@ enum baton_err group_step(
     group->move_ended = false;
     err = take_event(group, event, effects, error);
     follow_state(group, effects);
-    if (group->holder != GROUP_NOBODY &&
-        (group->home == GROUP_NOBODY || group->node[group->holder].state == FSM_ACTIVE)) {
-        group->home = group->holder;
+    if (group->owner != GROUP_NOBODY &&
+        (group->home == GROUP_NOBODY || group->node[group->owner].state == FSM_ACTIVE)) {
+        group->home = group->owner;
     }
 
     check_invariants(group, effects, first);
@@ -288,7 +289,7 @@ static int64_t earlier(int64_t a, int64_t b)
 
 int64_t group_wake_ms(const struct group *group)
 {
-    int64_t at = earlier(group->owner->wake_ms(group), step_wake_ms(group));
+    int64_t at = earlier(group->ownership->wake_ms(group), step_wake_ms(group));
 
     if (group->move_ended) {
         return group->now_ms;
@@ -300,7 +301,7 @@ int64_t group_wake_ms(const struct group *group)
 
 bool group_is_busy(const struct group *group)
 {
-    return group->operation.row != NULL || group->intent.kind != GROUP_PLAN_NONE;
+    return group->operation.row != NULL || group->intent.kind != GROUP_MOVE_NONE;
 }
 
 int group_find_node(const struct group *group, const char *name)

@@ -2,7 +2,7 @@
  *
  * `group_step` takes one event with the time in it, changes the group and fills a list
  * of effects. It makes no system call, reads no clock and keeps no pointer that it was
- * given. C decides here what is legal: who may hold the baton, in which order a handover
+ * given. C decides here what is legal: who may own the group, in which order a handover
  * goes, what counts as confirmed out. When a move is wise is the policy's business; its
  * proposals come in as GROUP_EV_PROPOSE and are carried out or refused with a reason.
  *
@@ -20,13 +20,13 @@
  *
  * A group in shadow watches a service that something else moves. It decides as ever, but a
  * decision ends at its first step that would change anything, is told once, and nothing is
- * granted or started. Whoever is seen serving is the holder (shadow.c).
+ * granted or started. Whoever is seen serving is the owner (shadow.c).
  *
  * With a lease store there is a Baton on every node (`peers`), and each has a group of its own
- * that acts on its own node only (owner/lease.c). Who holds the baton is what the store says; a
+ * that acts on its own node only (owner/lease.c). Who owns the group is what the store says; a
  * grant is a transaction there, asked for by a step. Of the other nodes a group knows what their
  * own Batons publish, and takes it as it is. That another node is out follows from the store:
- * whoever does not hold the baton has stopped before he could lose it. The table of decisions is
+ * whoever does not own the group has stopped before he could lose it. The table of decisions is
  * the same; a start on another node is to pass the baton on.
  *
  * An alarm of a monitoring system outside (`alerts`) moves nothing by itself: where the policy's
@@ -80,12 +80,12 @@ bool group_lets_lease_lapse(const struct group *group);
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error);
 
 /* Among peers: as what the store records the grant that is being requested. */
-enum group_plan_kind group_grant_kind(const struct group *group);
+enum group_move_kind group_grant_kind(const struct group *group);
 
 /* Among peers: may this node serve now only because all others consent (failsafe)? */
 bool group_serves_by_consent(const struct group *group);
 
-/* Among peers: should clients come to this node? It holds the baton, its lease or the others'
+/* Among peers: should clients come to this node? It owns the group, its lease or the others'
  * consent lasts beyond `now_ms`, and the service runs and answers. The caller gives the time,
  * because the group's own is old after the daemon has stood still. */
 bool group_serves_here(const struct group *group, int64_t now_ms);
@@ -139,7 +139,7 @@ int group_moves(const struct group *group);
 /* Does the machine answer at all, whatever its service does? */
 bool group_node_answers(const struct group *group, int node);
 
-/* A policy leaves a holder that serves no sooner than then: the more often the service was moved
+/* A policy leaves an owner that serves no sooner than then: the more often the service was moved
  * within a day without an operator's command, the longer. In the past: at once. */
 int64_t group_kept_ms(const struct group *group);
 
@@ -159,7 +159,7 @@ int group_step_attempts(const struct group *group, enum group_step_kind kind, in
 bool group_is_busy(const struct group *group);
 
 /* Does a move of this kind give the group to another node? */
-bool group_is_handover(enum group_plan_kind kind);
+bool group_is_handover(enum group_move_kind kind);
 
 /* Does anything wait until the journal has the last record? */
 bool group_awaits_journal(const struct group *group);
@@ -178,8 +178,8 @@ void group_drill_take(
 
 /* Names for logs, JSON and hooks. Never NULL. */
 const char *group_node_name(const struct group *group, int node); /* "nobody" */
-const char *group_plan_name(enum group_plan_kind kind);
-enum group_plan_kind group_plan_named(const char *name); /* NONE: none is called so */
+const char *group_move_name(enum group_move_kind kind);
+enum group_move_kind group_move_named(const char *name); /* NONE: none is called so */
 const char *group_step_name(enum group_step_kind kind);
 /* What a step does, in words: "stop postfix", "fence: hook fence", "status". Its
  * action's name is not given twice where it says the kind itself. Returns `text`. */

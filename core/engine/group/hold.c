@@ -91,13 +91,12 @@ static int find_blocking_node(
     for (int i = 0; i < g->n_nodes && row->order != DECISION_FENCE && !g->paused; i++) {
         const struct group_node *n = &g->node[i];
         bool stuck = n->stop_fails > 0 &&
-                     (i != g->holder ||
+                     (i != g->owner ||
                       (n->fit == GROUP_NO &&
                        (i == g->hold_node || (facts_stuck(g, i) && n->verdict == GROUP_NO))));
 
-        if (n->managed &&
-            (stuck || n->listener[0] != '\0' ||
-             (g->holder == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE]))) {
+        if (n->managed && (stuck || n->listener[0] != '\0' ||
+                           (g->owner == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE]))) {
             return i;
         }
     }
@@ -122,14 +121,14 @@ void hold_review(
         hold_begin(
             g, fx, GROUP_HOLD_TWO_SERVE, GROUP_NOBODY,
             "several servers run the service and no record says which may: stop it by hand on all "
-            "but one, which then becomes the holder");
+            "but one, which Baton then adopts");
     } else if (node != GROUP_NOBODY) {
         if (g->node[node].stop_fails > 0 ||
             g->now_ms >= node_unseen_ms(g, node) + GROUP_SILENT_MS) {
             hold_until_clear(
                 g, fx, node,
                 g->node[node].serving != GROUP_UNSURE ||
-                    (node == g->holder && (facts->set & DECISION_PART) != 0));
+                    (node == g->owner && (facts->set & DECISION_PART) != 0));
         }
     } else if (g->hold == GROUP_HOLD_UNCONFIRMED) {
         hold_end(

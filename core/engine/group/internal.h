@@ -34,7 +34,7 @@
 #define GROUP_KEEP_MS           60000  /* before a policy may leave a server after the third move */
 #define GROUP_STOP_RETRY_MS     30000  /* after a failed stop */
 #define GROUP_FINISH_MS         60000  /* for a move to end, before a pause begins */
-#define GROUP_LEAVE_MS          30000  /* for the policy, when the holder has stopped serving */
+#define GROUP_LEAVE_MS          30000  /* for the policy, when the owner has stopped serving */
 #define GROUP_SILENT_MS         3000   /* for any answer, before a server is fenced */
 #define GROUP_LATE_MS           500    /* for the end of a step, after its deadline */
 #define GROUP_STOP_AGAIN_MS     60000  /* after a failed fence; then longer */
@@ -156,7 +156,7 @@ bool intent_involves(const struct group *g, int node);
 /* alert.c */
 void alert_recall(struct group *g, const struct group_setup *setup);
 void alert_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void alert_moved(struct group *g); /* somebody holds the baton, maybe another one */
+void alert_moved(struct group *g); /* somebody owns the group, maybe another one */
 void alert_review(struct group *g, struct group_effects *fx);
 void alert_drop(struct group *g);
 int64_t alert_wake_ms(const struct group *g);
@@ -215,10 +215,10 @@ int64_t step_start_timeout_ms(const struct group *g, int node, int resource);
 int64_t step_wake_ms(const struct group *g);
 
 /* move.c */
-bool move_is_planned(enum group_plan_kind kind);
-void move_init(struct group *g, enum group_plan_kind kind, int target, const char *why);
+bool move_is_planned(enum group_move_kind kind);
+void move_init(struct group *g, enum group_move_kind kind, int target, const char *why);
 void move_begin(
-    struct group *g, struct group_effects *fx, enum group_plan_kind kind, int target,
+    struct group *g, struct group_effects *fx, enum group_move_kind kind, int target,
     const char *why);
 /* Copies the current step of the operation. Returns its index in the move, or -1. */
 int move_show_step(struct group *g, bool is_new);
@@ -260,7 +260,7 @@ enum baton_err commands_operator(
 /* shadow.c */
 void shadow_begin(struct group *g);
 void shadow_review(struct group *g);
-bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node, int action);
+bool shadow_reported(const struct group *g, enum group_move_kind kind, int node, int action);
 /* Reports what the move would have done. `end` names the step that was not run. */
 void shadow_report(struct group *g, struct group_effects *fx, const char *end);
 void shadow_describe(const struct group *g, struct situation *now);

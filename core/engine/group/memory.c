@@ -7,12 +7,12 @@
 void group_memory_init(struct group_memory *memory)
 {
     memset(memory, 0, sizeof *memory);
-    memory->holder = GROUP_NOBODY;
+    memory->owner = GROUP_NOBODY;
 }
 
 static void grant(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
-    if (record->plan_kind == (int)GROUP_PLAN_FAILOVER) {
+    if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
         if (memory->n_moves == GROUP_MOVES_MAX) {
             memmove(
                 memory->move_wall_ms, memory->move_wall_ms + 1,
@@ -21,7 +21,7 @@ static void grant(struct group_memory *memory, const struct group_record *record
         }
         memory->move_wall_ms[memory->n_moves++] = wall_ms;
     }
-    memory->holder = record->node;
+    memory->owner = record->node;
     memory->released = false;
     memory->token = record->epoch >= memory->epoch ? group_token(record->name) : memory->token;
     memory->epoch = record->epoch > memory->epoch ? record->epoch : memory->epoch;
@@ -123,22 +123,22 @@ void group_memory_take(
         return;
     }
     memory->seq_max = record->seq;
-    if (record->plan_id > memory->plan_id_max) {
-        memory->plan_id_max = record->plan_id;
+    if (record->move_id > memory->move_id_max) {
+        memory->move_id_max = record->move_id;
     }
     if (record->node >= 0) {
         group_memory_track_start(&memory->start_failure[record->node], record, wall_ms);
     }
     switch (record->kind) {
-    case GROUP_REC_PLAN_BEGIN:
+    case GROUP_REC_MOVE_BEGIN:
         /* A restore, remedy or eviction that was cut off is decided anew from what is seen. */
-        if (group_is_handover((enum group_plan_kind)record->plan_kind)) {
-            memory->open = (struct group_open_move){record->plan_kind, record->plan_id,
+        if (group_is_handover((enum group_move_kind)record->move_kind)) {
+            memory->open = (struct group_open_move){record->move_kind, record->move_id,
                                                     record->node, record->value[0] == 1};
         }
         break;
-    case GROUP_REC_PLAN_END:
-        if (memory->open.id == record->plan_id) {
+    case GROUP_REC_MOVE_END:
+        if (memory->open.id == record->move_id) {
             memory->open = (struct group_open_move){0};
         }
         break;
@@ -148,7 +148,7 @@ void group_memory_take(
     case GROUP_REC_RELEASE:
         memory->released = true;
         memory->released_node = record->node;
-        memory->holder = GROUP_NOBODY;
+        memory->owner = GROUP_NOBODY;
         break;
     case GROUP_REC_PAUSE:
     case GROUP_REC_RESUME:

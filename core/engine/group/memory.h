@@ -1,4 +1,4 @@
-/* What a group's records say of it, taken one after the other: who holds the baton, what was
+/* What a group's records say of it, taken one after the other: who owns the group, what was
  * under way. The journal reads them so after a restart (core/live/journal/recall.c).
  *
  * Pure; the struct is the caller's and owns nothing.

@@ -1,30 +1,29 @@
 /* A move: the records and notices by which people follow an intent, or a single operation. */
 #include "internal.h"
 
-bool group_is_handover(enum group_plan_kind kind)
+bool group_is_handover(enum group_move_kind kind)
 {
-    return kind == GROUP_PLAN_FAILOVER || kind == GROUP_PLAN_START || move_is_planned(kind);
+    return kind == GROUP_MOVE_FAILOVER || kind == GROUP_MOVE_START || move_is_planned(kind);
 }
 
-bool move_is_planned(enum group_plan_kind kind)
+bool move_is_planned(enum group_move_kind kind)
 {
-    return kind == GROUP_PLAN_FAILBACK || kind == GROUP_PLAN_MOVE;
+    return kind == GROUP_MOVE_FAILBACK || kind == GROUP_MOVE_MANUAL;
 }
 
-void move_init(struct group *g, enum group_plan_kind kind, int target, const char *why)
+void move_init(struct group *g, enum group_move_kind kind, int target, const char *why)
 {
     bool handover = group_is_handover(kind);
 
-    g->move =
-        (struct group_move){.kind = kind,
-                            .id = g->plan_id,
-                            .from = handover && g->holder != target ? g->holder : GROUP_NOBODY,
-                            .target = target,
-                            .remedy = g->repair.remedy,
-                            .granted = handover && g->holder == target,
-                            .by_operator = g->intent.by_operator,
-                            .began_ms = g->now_ms,
-                            .steps = g->move.steps};
+    g->move = (struct group_move){.kind = kind,
+                                  .id = g->move_id,
+                                  .from = handover && g->owner != target ? g->owner : GROUP_NOBODY,
+                                  .target = target,
+                                  .remedy = g->repair.remedy,
+                                  .granted = handover && g->owner == target,
+                                  .by_operator = g->intent.by_operator,
+                                  .began_ms = g->now_ms,
+                                  .steps = g->move.steps};
     SET_TEXT(g->move.why, why);
     g->move_ended = false;
 }
@@ -34,37 +33,37 @@ static struct group_record *record_move(
 {
     struct group_record *record = effects_record(g, fx, kind, text);
 
-    record->plan_id = g->move.id;
-    record->plan_kind = (int)g->move.kind;
+    record->move_id = g->move.id;
+    record->move_kind = (int)g->move.kind;
     record->node = g->move.target;
-    SET_TEXT(record->name, group_plan_name(g->move.kind));
+    SET_TEXT(record->name, group_move_name(g->move.kind));
     return record;
 }
 
 static const char *move_title(const struct group *g)
 {
-    return g->move.kind == GROUP_PLAN_REMEDY ? g->rules.remedy[g->move.remedy].action.name
-                                             : group_plan_name(g->move.kind);
+    return g->move.kind == GROUP_MOVE_REMEDY ? g->rules.remedy[g->move.remedy].action.name
+                                             : group_move_name(g->move.kind);
 }
 
 void move_begin(
-    struct group *g, struct group_effects *fx, enum group_plan_kind kind, int target,
+    struct group *g, struct group_effects *fx, enum group_move_kind kind, int target,
     const char *why)
 {
     struct group_record *record;
 
-    g->plan_id++;
+    g->move_id++;
     move_init(g, kind, target, why);
-    record = record_move(g, fx, GROUP_REC_PLAN_BEGIN, why);
+    record = record_move(g, fx, GROUP_REC_MOVE_BEGIN, why);
     record->from = g->move.from;
     record->to = target;
     record->value[0] = g->move.by_operator;
-    if (kind == GROUP_PLAN_EVICT || g->shadow) {
+    if (kind == GROUP_MOVE_EVICT || g->shadow) {
         return;
     }
     if (group_is_handover(kind)) {
         effects_notice(
-            fx, kind == GROUP_PLAN_FAILBACK ? GROUP_NOTICE_FAILBACK : GROUP_NOTICE_FAILOVER, target,
+            fx, kind == GROUP_MOVE_FAILBACK ? GROUP_NOTICE_FAILBACK : GROUP_NOTICE_FAILOVER, target,
             "%s begins: %s → %s: %s", move_title(g), group_node_name(g, g->move.from),
             group_node_name(g, target), why);
     } else {
@@ -79,7 +78,7 @@ int move_show_step(struct group *g, bool is_new)
 {
     struct group_move *move = &g->move;
 
-    if (move->kind == GROUP_PLAN_NONE) {
+    if (move->kind == GROUP_MOVE_NONE) {
         return -1;
     }
     move->n_steps += (is_new || move->n_steps == 0) && move->n_steps < g->steps_max;
@@ -94,7 +93,7 @@ static void announce_end(
     const char *target = group_node_name(g, move->target);
 
     if (!group_is_handover(move->kind)) {
-        if (move->kind != GROUP_PLAN_EVICT) {
+        if (move->kind != GROUP_MOVE_EVICT) {
             effects_notice(
                 fx, GROUP_NOTICE_REMEDY, move->target, done ? "%s: %s" : "%s failed: %s",
                 done ? target : move_title(g), why);
@@ -123,10 +122,10 @@ static void leave_state(struct group *g, struct group_effects *fx, bool done, co
     if (group_is_handover(g->move.kind) && g->node[target].managed) {
         node_transit(
             g, fx, target,
-            done                  ? FSM_COMPLETED
-            : g->holder == target ? FSM_FAILED
-            : g->move.granted     ? FSM_LOST
-                                  : FSM_CANCELLED,
+            done                 ? FSM_COMPLETED
+            : g->owner == target ? FSM_FAILED
+            : g->move.granted    ? FSM_LOST
+                                 : FSM_CANCELLED,
             FSM_VERIFIED, why);
     }
 }
@@ -135,20 +134,20 @@ void move_end(struct group *g, struct group_effects *fx, bool done, const char *
 {
     char text[GROUP_TEXT_MAX];
 
-    if (g->move.kind == GROUP_PLAN_NONE) {
+    if (g->move.kind == GROUP_MOVE_NONE) {
         return;
     }
     if (g->shadow) {
         shadow_report(g, fx, why);
-        record_move(g, fx, GROUP_REC_PLAN_END, g->would->text);
+        record_move(g, fx, GROUP_REC_MOVE_END, g->would->text);
     } else {
         FORMAT_TEXT(
             text, "%s done in %lld ms", move_title(g), (long long)(g->now_ms - g->move.began_ms));
         why = done ? text : why;
-        record_move(g, fx, GROUP_REC_PLAN_END, why)->outcome = done ? GROUP_OK : GROUP_FAIL;
+        record_move(g, fx, GROUP_REC_MOVE_END, why)->outcome = done ? GROUP_OK : GROUP_FAIL;
         leave_state(g, fx, done, why);
         announce_end(g, fx, done, why);
     }
-    g->move.kind = GROUP_PLAN_NONE;
+    g->move.kind = GROUP_MOVE_NONE;
     g->move_ended = true;
 }

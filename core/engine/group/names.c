@@ -6,26 +6,26 @@
 #define NAME(names, value)                                                                         \
     ((unsigned)(value) < sizeof(names) / sizeof((names)[0]) ? (names)[(unsigned)(value)] : "?")
 
-const char *group_plan_name(enum group_plan_kind kind)
+const char *group_move_name(enum group_move_kind kind)
 {
     static const char *const names[] = {
-        [GROUP_PLAN_NONE] = "none",         [GROUP_PLAN_FAILOVER] = "failover",
-        [GROUP_PLAN_FAILBACK] = "failback", [GROUP_PLAN_MOVE] = "move",
-        [GROUP_PLAN_RESTORE] = "restore",   [GROUP_PLAN_REMEDY] = "remedy",
-        [GROUP_PLAN_EVICT] = "evict",       [GROUP_PLAN_START] = "start",
+        [GROUP_MOVE_NONE] = "none",         [GROUP_MOVE_FAILOVER] = "failover",
+        [GROUP_MOVE_FAILBACK] = "failback", [GROUP_MOVE_MANUAL] = "move",
+        [GROUP_MOVE_RESTORE] = "restore",   [GROUP_MOVE_REMEDY] = "remedy",
+        [GROUP_MOVE_EVICT] = "evict",       [GROUP_MOVE_START] = "start",
     };
 
     return NAME(names, kind);
 }
 
-enum group_plan_kind group_plan_named(const char *name)
+enum group_move_kind group_move_named(const char *name)
 {
-    for (int kind = GROUP_PLAN_START; kind > GROUP_PLAN_NONE && name != NULL; kind--) {
-        if (strcmp(group_plan_name((enum group_plan_kind)kind), name) == 0) {
-            return (enum group_plan_kind)kind;
+    for (int kind = GROUP_MOVE_START; kind > GROUP_MOVE_NONE && name != NULL; kind--) {
+        if (strcmp(group_move_name((enum group_move_kind)kind), name) == 0) {
+            return (enum group_move_kind)kind;
         }
     }
-    return GROUP_PLAN_NONE;
+    return GROUP_MOVE_NONE;
 }
 
 const char *group_step_name(enum group_step_kind kind)
@@ -133,7 +133,7 @@ const char *group_notice_name(enum group_notice notice)
         [GROUP_NOTICE_COMPLETED] = "completed",
         [GROUP_NOTICE_CANCELLED] = "cancelled",
         [GROUP_NOTICE_FAILED] = "failed",
-        [GROUP_NOTICE_ROGUE] = "unexpected-instance",
+        [GROUP_NOTICE_UNEXPECTED] = "unexpected-instance",
         [GROUP_NOTICE_REMEDY] = "remediation",
         [GROUP_NOTICE_HOLD] = "blocked",
         [GROUP_NOTICE_PAUSED] = "paused",
@@ -161,10 +161,10 @@ const char *group_notice_name(enum group_notice notice)
 const char *group_record_name(enum group_record_kind kind)
 {
     static const char *const names[] = {
-        [GROUP_REC_TRANSITION] = "transition", [GROUP_REC_PLAN_BEGIN] = "plan-begin",
+        [GROUP_REC_TRANSITION] = "transition", [GROUP_REC_MOVE_BEGIN] = "plan-begin",
         [GROUP_REC_STEP_BEGIN] = "step-begin", [GROUP_REC_STEP_END] = "step-end",
         [GROUP_REC_GRANT] = "grant",           [GROUP_REC_RELEASE] = "release",
-        [GROUP_REC_PLAN_END] = "plan-end",     [GROUP_REC_PAUSE] = "pause",
+        [GROUP_REC_MOVE_END] = "plan-end",     [GROUP_REC_PAUSE] = "pause",
         [GROUP_REC_RESUME] = "resume",         [GROUP_REC_HOLD] = "blocked",
         [GROUP_REC_BELIEF] = "belief",         [GROUP_REC_NOTE] = "note",
         [GROUP_REC_DRILL] = "drill",
@@ -191,7 +191,7 @@ const char *group_command_name(enum group_command command)
         [GROUP_CMD_FAILBACK] = "failback",
         [GROUP_CMD_PAUSE] = "pause",
         [GROUP_CMD_RESUME] = "resume",
-        [GROUP_CMD_CONFIRM_OUT] = "confirm-stopped",
+        [GROUP_CMD_CONFIRM_STOPPED] = "confirm-stopped",
         [GROUP_CMD_MAINTENANCE] = "maintenance",
         [GROUP_CMD_MAINTAINED] = "end of maintenance",
         [GROUP_CMD_DRILL] = "drill",

@@ -5,19 +5,19 @@
 
 #define RECOVERY_MS 120000 /* after a requirement has failed on all nodes */
 
-/* What C itself knows. Facts that depend on the occasion (IDLE, HOLDER_GONE,
+/* What C itself knows. Facts that depend on the occasion (IDLE, OWNER_GONE,
  * FORCED, …) are the caller's. */
 unsigned node_facts(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     unsigned facts = 0;
 
-    facts |= g->holder == node ? FSM_HOLDS : 0;
+    facts |= g->owner == node ? FSM_HOLDS : 0;
     facts |= group_is_clear(n) ? FSM_OUT : 0;
     facts |= node_is_up(g, node) ? FSM_VERIFIED : 0;
-    if (g->holder != GROUP_NOBODY && g->holder != node) {
-        facts |= n->priority < g->node[g->holder].priority ? FSM_PREFERRED : 0;
-        facts |= g->node[g->holder].serving != GROUP_UNSURE ? FSM_REACHABLE : 0;
+    if (g->owner != GROUP_NOBODY && g->owner != node) {
+        facts |= n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
+        facts |= g->node[g->owner].serving != GROUP_UNSURE ? FSM_REACHABLE : 0;
     }
     return facts;
 }
@@ -50,7 +50,7 @@ bool group_probe_rests(const struct group *group, int node, int probe)
 {
     enum group_probe_on on = group->rules.probe[probe].on;
 
-    return on != GROUP_ON_ALL && (group->holder == node) == (on == GROUP_ON_OTHERS);
+    return on != GROUP_ON_ALL && (group->owner == node) == (on == GROUP_ON_OTHERS);
 }
 
 static void begin_anew(struct group *g, int node, int probe)
@@ -79,9 +79,9 @@ static void change_role(struct group *g, int node)
 void node_change_roles(struct group *g, struct group_effects *fx, int from, const char *why)
 {
     change_role(g, from);
-    change_role(g, g->holder);
+    change_role(g, g->owner);
     g->move.granted =
-        g->move.granted || (g->intent.kind != GROUP_PLAN_NONE && g->holder == g->intent.target);
+        g->move.granted || (g->intent.kind != GROUP_MOVE_NONE && g->owner == g->intent.target);
     alert_moved(g);
     if (from != GROUP_NOBODY && g->node[from].managed) {
         node_transit(g, fx, from, group_is_clear(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0, why);
@@ -89,7 +89,7 @@ void node_change_roles(struct group *g, struct group_effects *fx, int from, cons
     }
 }
 
-/* It is taken as the holder as it is. */
+/* It is taken as the owner as it is. */
 void node_adopted(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_node *n = &g->node[node];
@@ -100,7 +100,7 @@ void node_adopted(struct group *g, struct group_effects *fx, int node, const cha
     }
     node_transit(g, fx, node, FSM_ADOPTED, 0, why);
     effects_notice(
-        fx, GROUP_NOTICE_ADOPTED, node, "%s is the holder with epoch %lld: %s", n->name,
+        fx, GROUP_NOTICE_ADOPTED, node, "%s owns the group with epoch %lld: %s", n->name,
         (long long)g->epoch, why);
 }
 
@@ -145,9 +145,9 @@ void node_forget(struct group *g, struct group_effects *fx, int node, const char
     effects_look(fx, node);
 }
 
-/* The start is over. Probes of what the holder serves have been made since the grant: those that
+/* The start is over. Probes of what the owner serves have been made since the grant: those that
  * failed said no more than "not started yet", and so did a verdict that rests on them. `all`: it
- * was the holder before, and any probe may have failed for that. What had failed by `fit_ms`, when
+ * was the owner before, and any probe may have failed for that. What had failed by `fit_ms`, when
  * it was fit all the same, is what a standby need not have; what fails since is news. */
 void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms)
 {
@@ -158,7 +158,7 @@ void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms)
         const struct group_health *health = &n->health[i];
         bool tolerated = health->status == GROUP_FAIL && health->since_ms <= fit_ms;
 
-        if (all || tolerated || g->rules.probe[i].on == GROUP_ON_HOLDER) {
+        if (all || tolerated || g->rules.probe[i].on == GROUP_ON_OWNER) {
             any |= ask_anew(g, node, i);
         }
     }
@@ -209,7 +209,7 @@ static bool fails_everywhere(const struct group *g, int probe)
     for (int i = 0; i < g->n_nodes; i++) {
         enum group_outcome status = g->node[i].health[probe].status;
 
-        if (status == GROUP_OK || (i == g->holder && status != GROUP_FAIL)) {
+        if (status == GROUP_OK || (i == g->owner && status != GROUP_FAIL)) {
             return false;
         }
         failed += status == GROUP_FAIL;
@@ -247,8 +247,8 @@ void node_observed(struct group *g, struct group_effects *fx, const struct group
     if (h->run >= needed && h->status != h->last) {
         h->status = h->last;
         h->since_ms = g->now_ms;
-        if (rules->own && h->status == GROUP_FAIL && ev->u.observed.node == g->holder) {
-            effects_look(fx, g->holder);
+        if (rules->own && h->status == GROUP_FAIL && ev->u.observed.node == g->owner) {
+            effects_look(fx, g->owner);
         }
     }
 }
@@ -317,7 +317,7 @@ void node_answered(struct group *g, int node)
         node_forget_failures(g, node); /* The probes have only failed to reach it. */
     }
     n->abandoned = false;
-    if (g->holder == node && node_is_well(g, node) &&
+    if (g->owner == node && node_is_well(g, node) &&
         g->now_ms - n->serving_since_ms >= GROUP_KEEP_MS) {
         n->proven = true;
         n->given_up = false;
@@ -355,7 +355,7 @@ static bool is_down(const struct group *g, int node)
             (n->serving_run >= g->rules.look_fall && !node_about_to_fail(g, node)));
 }
 
-/* The policy judges probes; that a holder must serve is C's own rule. */
+/* The policy judges probes; that an owner must serve is C's own rule. */
 void node_judge(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
@@ -369,10 +369,10 @@ void node_judge(struct group *g, int node)
         return;
     }
     SET_TEXT(why, n->verdict_why);
-    if (g->holder == node && fit != GROUP_NO && is_down(g, node)) {
+    if (g->owner == node && fit != GROUP_NO && is_down(g, node)) {
         fit = GROUP_NO;
-        FORMAT_TEXT(why, "it holds the baton but does not serve: %s", n->serving_why);
-    } else if (g->holder != node && barred != NULL) {
+        FORMAT_TEXT(why, "it owns the group but does not serve: %s", n->serving_why);
+    } else if (g->owner != node && barred != NULL) {
         fit = GROUP_NO;
         SET_TEXT(why, barred);
     }
@@ -383,7 +383,7 @@ void node_judge(struct group *g, int node)
     SET_TEXT(n->fit_why, why);
 }
 
-static void follow_holder(struct group *g, struct group_effects *fx, int node)
+static void follow_owner(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
@@ -417,9 +417,9 @@ void node_follow(struct group *g, struct group_effects *fx, int node)
     if (!g->node[node].managed || g->phase != GROUP_RUNNING) {
         return;
     }
-    if (g->holder != node) {
+    if (g->owner != node) {
         follow_other(g, fx, node);
     } else if (!intent_involves(g, node)) {
-        follow_holder(g, fx, node);
+        follow_owner(g, fx, node);
     }
 }

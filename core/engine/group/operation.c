@@ -123,7 +123,7 @@ static void add_stop_list(struct group *g, bool serves)
     struct group_operation *op = &g->operation;
     int target = g->intent.target;
 
-    if (g->intent.kind != GROUP_PLAN_NONE && op->node == g->holder && op->node != target) {
+    if (g->intent.kind != GROUP_MOVE_NONE && op->node == g->owner && op->node != target) {
         if (intent_is_planned(g) && serves) {
             add_step(op, GROUP_STEP_ASK, target, 0);
         }
@@ -175,7 +175,7 @@ void operation_begin(
         add_stop_list(g, (facts->set & DECISION_SERVES) != 0);
         break;
     case DECISION_START:
-        if (node != g->holder) {
+        if (node != g->owner) {
             add_step(op, GROUP_STEP_GRANT, node, 0);
         }
         if (g->node[node].managed) {
@@ -213,7 +213,7 @@ static void end_operation(struct group *g, struct group_effects *fx, bool done, 
         n->failing_ms = started && !n->whole ? g->now_ms : 0;
     }
     op->row = NULL;
-    if (g->intent.kind == GROUP_PLAN_NONE) {
+    if (g->intent.kind == GROUP_MOVE_NONE) {
         move_end(g, fx, done, why);
     }
     if (n->managed && !group_is_clear(n)) {
@@ -285,7 +285,7 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
 {
     const struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
-    bool handover = g->intent.kind != GROUP_PLAN_NONE;
+    bool handover = g->intent.kind != GROUP_MOVE_NONE;
 
     if (operation_is(g, DECISION_FENCE)) {
         fail_fence(g, fx, last);

@@ -33,7 +33,7 @@ void rules_make_steps(struct group *g)
     g->move.n_steps = 0;
 }
 
-/* Which probes rest depends on who holds the baton. */
+/* Which probes rest depends on who owns the group. */
 void rules_rest_probes(struct group *g)
 {
     for (int node = 0; node < g->n_nodes; node++) {
@@ -62,7 +62,7 @@ enum baton_err group_may_reload(const struct group *group, struct baton_error *e
         return baton_fail(
             error, BATON_REFUSED, "group %s: a %s is under way: reload when it is over",
             group->name,
-            group->move.kind != GROUP_PLAN_NONE ? group_plan_name(group->move.kind)
+            group->move.kind != GROUP_MOVE_NONE ? group_move_name(group->move.kind)
                                                 : "request to the lease store");
     }
     return BATON_OK;

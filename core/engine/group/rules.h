@@ -35,8 +35,8 @@
  * in the node's fitness. */
 enum group_probe_on {
     GROUP_ON_ALL = 0,
-    GROUP_ON_HOLDER, /* the node that holds the baton, or is being started with it */
-    GROUP_ON_OTHERS, /* all but the holder */
+    GROUP_ON_OWNER,  /* the node that owns the group, or is being started with it */
+    GROUP_ON_OTHERS, /* all but the owner */
 };
 
 struct group_probe_rules {
@@ -47,7 +47,7 @@ struct group_probe_rules {
     bool external;       /* never made: monitoring systems say it, see controller_alert */
     bool heartbeat;      /* asks the node itself, often: where it fails, nothing there answers */
     bool answers;        /* the node itself is asked: where this is ok, it is there */
-    bool own;            /* asks the service itself: where it fails, the holder does not serve */
+    bool own;            /* asks the service itself: where it fails, the owner does not serve */
     bool needed;         /* where it fails, the service can't be started */
     bool seldom;         /* made far less often than a look: nothing waits for it to fail */
     enum group_probe_on on;
@@ -62,7 +62,7 @@ struct group_action_rules {
 
 struct group_remedy_rules {
     struct group_action_rules action;
-    int attempts_max; /* within `within_ms`; then the policy may give the holder up */
+    int attempts_max; /* within `within_ms`; then the policy may give the owner up */
     int64_t within_ms;
     bool on_any;      /* also on nodes that do not own the group */
     bool restarts;    /* it has no action: the engine repairs by the list of resources */
@@ -94,7 +94,7 @@ struct group_rules {
     bool ask;                 /* failover="ask" in the configuration */
     int64_t settle_ms;        /* after start-up, before anything is started */
     int64_t look_deadline_ms; /* for one fresh look at whether a node serves */
-    int look_fall;            /* so many looks in a row before a holder "does not serve" */
+    int look_fall;            /* so many looks in a row before an owner "does not serve" */
     bool alert_failover;      /* an alarm from outside wants a failover; else it is only noted */
     bool alert_failback;      /* an all-clear wants a failback; else it is only noted */
 };
@@ -127,7 +127,7 @@ struct group_maintenance_wall {
 
 /* An intent that has no end in the records. */
 struct group_open_move {
-    int kind; /* enum group_plan_kind; 0: there is none */
+    int kind; /* enum group_move_kind; 0: there is none */
     int64_t id;
     int target;
     bool by_operator;
@@ -162,10 +162,10 @@ struct group_memory {
     char *start_record;
 
     int64_t seq_max; /* highest record number; 0: there is no record */
-    int64_t plan_id_max;
+    int64_t move_id_max;
     int64_t epoch;  /* the highest ever granted */
     uint64_t token; /* drawn at random for that grant; 0: not known */
-    int holder;     /* node index, or GROUP_NOBODY */
+    int owner;      /* node index, or GROUP_NOBODY */
     bool released;  /* nobody was granted the baton since `released_node` gave it up */
     int released_node;
     int64_t granted_wall_ms;

@@ -1,13 +1,13 @@
 /* In shadow: something else moves the service, and this group only says what it would do.
  *
- * It decides as any other: the policy's proposals, remedies, rogues and a holder that does not
+ * It decides as any other: the policy's proposals, remedies, rogues and an owner that does not
  * serve become moves, whose steps are run as far as they only look. The first one that
  * would change anything is answered "shadowed", and there the move ends; a grant is left out
  * in the same way. What would have been is told once, and again only when what is seen has
- * changed: another holder, or a verdict that went and came back.
+ * changed: another owner, or a verdict that went and came back.
  *
  * As nothing that it decides happens, it must follow what does: the node that is seen
- * serving, when the holder is not, is the holder from then on. */
+ * serving, when the owner is not, is the owner from then on. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -16,19 +16,19 @@
 void shadow_begin(struct group *g)
 {
     g->would = memory_zeroed(1, sizeof *g->would);
-    g->would->holder = g->would->from = g->would->target = GROUP_NOBODY;
+    g->would->owner = g->would->from = g->would->target = GROUP_NOBODY;
 }
 
 /* A start is a failover from nobody, told again under the other name by the policy. */
-static unsigned bit_of(enum group_plan_kind kind)
+static unsigned bit_of(enum group_move_kind kind)
 {
-    return 1u << (unsigned)(kind == GROUP_PLAN_START ? GROUP_PLAN_FAILOVER : kind);
+    return 1u << (unsigned)(kind == GROUP_MOVE_START ? GROUP_MOVE_FAILOVER : kind);
 }
 
 void shadow_forget(struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].would_plans = g->node[i].would_remedies = 0;
+        g->node[i].would_moves = g->node[i].would_remedies = 0;
     }
 }
 
@@ -40,7 +40,7 @@ void shadow_review(struct group *g)
     if (!g->shadow) {
         return;
     }
-    changed = g->would->holder != g->holder;
+    changed = g->would->owner != g->owner;
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
@@ -50,29 +50,29 @@ void shadow_review(struct group *g)
         }
         if (n->serving != GROUP_UNSURE && n->serving != n->would_serving) {
             n->would_serving = n->serving;
-            n->would_plans &= ~(bit_of(GROUP_PLAN_EVICT) | bit_of(GROUP_PLAN_RESTORE));
+            n->would_moves &= ~(bit_of(GROUP_MOVE_EVICT) | bit_of(GROUP_MOVE_RESTORE));
         }
     }
     if (changed) {
-        g->would->holder = g->holder;
+        g->would->owner = g->owner;
         shadow_forget(g);
     }
 }
 
 /* A handover that was told is not told again for the next node that could take: had it been
  * carried out, nobody would ask. */
-bool shadow_reported(const struct group *g, enum group_plan_kind kind, int node, int action)
+bool shadow_reported(const struct group *g, enum group_move_kind kind, int node, int action)
 {
     const struct group_node *n = &g->node[node];
     unsigned plans = 0;
 
-    if (kind == GROUP_PLAN_REMEDY) {
+    if (kind == GROUP_MOVE_REMEDY) {
         return (n->would_remedies & (1u << (unsigned)action)) != 0;
     }
     for (int i = 0; i < g->n_nodes && group_is_handover(kind); i++) {
-        plans |= g->node[i].would_plans;
+        plans |= g->node[i].would_moves;
     }
-    return ((n->would_plans | plans) & bit_of(kind)) != 0;
+    return ((n->would_moves | plans) & bit_of(kind)) != 0;
 }
 
 static void put_into_words(const struct group *g, const struct group_move *move, char *to)
@@ -81,13 +81,13 @@ static void put_into_words(const struct group *g, const struct group_move *move,
     char what[GROUP_TEXT_MAX];
 
     switch (move->kind) {
-    case GROUP_PLAN_REMEDY:
+    case GROUP_MOVE_REMEDY:
         FORMAT_TEXT(what, "tried %s on %s", g->rules.remedy[move->remedy].action.name, target);
         break;
-    case GROUP_PLAN_RESTORE:
+    case GROUP_MOVE_RESTORE:
         FORMAT_TEXT(what, "started it again on %s", target);
         break;
-    case GROUP_PLAN_EVICT:
+    case GROUP_MOVE_EVICT:
         FORMAT_TEXT(what, "stopped it on %s", target);
         break;
     default:
@@ -96,7 +96,7 @@ static void put_into_words(const struct group *g, const struct group_move *move,
         } else {
             FORMAT_TEXT(
                 what, "failed %s from %s to %s, epoch %lld",
-                move->kind == GROUP_PLAN_FAILBACK ? "back" : "over", group_node_name(g, move->from),
+                move->kind == GROUP_MOVE_FAILBACK ? "back" : "over", group_node_name(g, move->from),
                 target, (long long)g->epoch + 1);
         }
     }
@@ -115,10 +115,10 @@ void shadow_report(struct group *g, struct group_effects *fx, const char *end)
     SET_TEXT(would->why, move->why);
     SET_TEXT(would->end, end);
     put_into_words(g, move, would->text);
-    if (move->kind == GROUP_PLAN_REMEDY) {
+    if (move->kind == GROUP_MOVE_REMEDY) {
         g->node[move->target].would_remedies |= 1u << (unsigned)move->remedy;
     } else {
-        g->node[move->target].would_plans |= bit_of(move->kind);
+        g->node[move->target].would_moves |= bit_of(move->kind);
     }
     effects_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
@@ -128,7 +128,7 @@ void shadow_report(struct group *g, struct group_effects *fx, const char *end)
 void shadow_describe(const struct group *g, struct situation *now)
 {
     int run = g->rules.look_fall > BOTH_RUN_MIN ? g->rules.look_fall : BOTH_RUN_MIN;
-    bool owner_runs = g->holder != GROUP_NOBODY && g->node[g->holder].serving == GROUP_YES;
+    bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].serving == GROUP_YES;
     bool any_runs = false;
 
     for (int i = 0; i < g->n_nodes; i++) {
@@ -139,9 +139,9 @@ void shadow_describe(const struct group *g, struct situation *now)
 
         if (n->serving == GROUP_YES) {
             now->server[i].clear =
-                owner_runs && i != g->holder && (n->serving_run < run || g->paused);
+                owner_runs && i != g->owner && (n->serving_run < run || g->paused);
         } else if (
-            any_runs || (i != g->holder && (n->serving == GROUP_NO || g->holder != GROUP_NOBODY))) {
+            any_runs || (i != g->owner && (n->serving == GROUP_NO || g->owner != GROUP_NOBODY))) {
             now->server[i].clear = true;
         }
     }

@@ -75,7 +75,7 @@ struct group_node {
     char state_why[GROUP_TEXT_MAX];
     enum group_answer verdict; /* the policy's last word; GROUP_UNSURE rests on an unknown */
     char verdict_why[GROUP_TEXT_MAX];
-    enum group_answer fit; /* the verdict; but a holder that does not serve is not fit */
+    enum group_answer fit; /* the verdict; but an owner that does not serve is not fit */
     int64_t fit_since_ms;
     char fit_why[GROUP_TEXT_MAX];
     bool managed;       /* this controller checks it and acts on it */
@@ -98,10 +98,10 @@ struct group_node {
     char serving_why[GROUP_TEXT_MAX / 2];
     int64_t evidence_ms; /* a status that was requested before then is out of date */
 
-    int64_t failing_ms;  /* it was whole until then, and Baton has not stopped it; 0: not so */
-    bool abandoned;      /* it owns the group and does not answer, and another node is wanted */
-    bool rogue_reported; /* people were told that it runs resources without owning the group */
-    int stop_fails;      /* in a row */
+    int64_t failing_ms;     /* it was whole until then, and Baton has not stopped it; 0: not so */
+    bool abandoned;         /* it owns the group and does not answer, and another node is wanted */
+    bool instance_reported; /* people were told that it runs resources without owning the group */
+    int stop_fails;         /* in a row */
     int64_t stop_failed_ms, stop_unanswered_ms; /* of the last such stop; 0: there was none */
     char stop_error[GROUP_TEXT_MAX];            /* of the last failed stop */
     int start_fails, start_timeouts;            /* since it was last proven */
@@ -123,7 +123,7 @@ struct group_node {
     struct group_health *health; /* [rules.n_probes] */
     int remedy_tries[GROUP_ACTIONS_MAX];
     int64_t remedy_first_ms[GROUP_ACTIONS_MAX];
-    unsigned would_plans, would_remedies;       /* shadow: told of it, and all is as it was then */
+    unsigned would_moves, would_remedies;       /* shadow: told of it, and all is as it was then */
     enum group_answer would_fit, would_serving; /* shadow: the last of each that was sure */
 };
 
@@ -132,15 +132,15 @@ static inline bool group_is_clear(const struct group_node *node)
     return node->belief == GROUP_CLEAR;
 }
 
-enum group_plan_kind {
-    GROUP_PLAN_NONE = 0,
-    GROUP_PLAN_FAILOVER, /* the holder failed, or there is none */
-    GROUP_PLAN_FAILBACK, /* from a healthy holder to a preferred node */
-    GROUP_PLAN_MOVE,     /* an operator moves it from a healthy holder to any fit node */
-    GROUP_PLAN_RESTORE,  /* the holder does not serve: start it again where it is */
-    GROUP_PLAN_REMEDY,   /* one remedy on one node */
-    GROUP_PLAN_EVICT,    /* stop a node that serves without the baton */
-    GROUP_PLAN_START,    /* start-up: nobody serves, the preferred fit node does from now on */
+enum group_move_kind {
+    GROUP_MOVE_NONE = 0,
+    GROUP_MOVE_FAILOVER, /* the owner failed, or there is none */
+    GROUP_MOVE_FAILBACK, /* from a healthy owner to a preferred node */
+    GROUP_MOVE_MANUAL,   /* an operator moves it from a healthy owner to any fit node */
+    GROUP_MOVE_RESTORE,  /* the owner does not serve: start it again where it is */
+    GROUP_MOVE_REMEDY,   /* one remedy on one node */
+    GROUP_MOVE_EVICT,    /* stop a node that runs an unexpected instance */
+    GROUP_MOVE_START,    /* start-up: nobody serves, the preferred fit node does from now on */
 };
 
 enum group_step_kind {
@@ -198,7 +198,7 @@ struct group_operation {
 
 /* Where the policy, an operator or the decision table wants the service. It starts nothing. */
 struct group_intent {
-    enum group_plan_kind kind; /* NONE: nothing is wanted. Otherwise a handover */
+    enum group_move_kind kind; /* NONE: nothing is wanted. Otherwise a handover */
     int target;
     bool by_operator;
 };
@@ -212,7 +212,7 @@ struct group_repair {
 /* What people see as one piece of work: the operations that serve an intent, or a single one. No
  * decision depends on it. */
 struct group_move {
-    enum group_plan_kind kind; /* NONE: it has ended */
+    enum group_move_kind kind; /* NONE: it has ended */
     int64_t id;
     int from, target; /* GROUP_NOBODY where there is none */
     int remedy;       /* REMEDY: its index */
@@ -255,7 +255,7 @@ struct group_alerts {
     int count, room;
     struct group_alert *alert;
     struct group_alert more;    /* for those that found no room: it may be of any node */
-    enum group_plan_kind wants; /* FAILOVER, FAILBACK; NONE: nothing */
+    enum group_move_kind wants; /* FAILOVER, FAILBACK; NONE: nothing */
     int wants_node;             /* FAILOVER: away from there. FAILBACK: to it, or GROUP_NOBODY */
     int64_t wants_until_ms;
     char why[GROUP_TEXT_MAX];
@@ -266,13 +266,13 @@ struct group_alerts {
 
 /* What a group in shadow would have done last. */
 struct group_would {
-    enum group_plan_kind kind; /* GROUP_PLAN_NONE: nothing yet */
+    enum group_move_kind kind; /* GROUP_MOVE_NONE: nothing yet */
     int from, target;          /* GROUP_NOBODY where there is none */
     int64_t at_ms;             /* when it was decided */
     char why[GROUP_TEXT_MAX];
     char text[GROUP_TEXT_MAX]; /* "would have failed over from server01 to server02, …" */
     char end[GROUP_TEXT_MAX];  /* the step at which it ended, and what that would have run */
-    int holder;                /* when anything was told last */
+    int owner;                 /* when anything was told last */
 };
 
 /* What a group among peers knows of its baton in the lease store. */
@@ -284,24 +284,24 @@ struct group_peers {
     bool watchdog;       /* see struct group_setup */
     int64_t lapse_epoch; /* this baton could not be handed over: its lease is to run out */
     bool has_snapshot;   /* the store has said something since the start */
-    int holder;          /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
+    int owner;           /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
     bool mine;           /* bound to our own lease */
     int64_t epoch;       /* of the last grant that it told of */
     int64_t known_at;    /* the store's revision of the last grant that is not in doubt; 0: none */
-    int known_holder;    /* the node that got it by that grant */
-    bool passed;         /* the last grant was made by the holder before */
+    int known_owner;     /* the node that got it by that grant */
+    bool passed;         /* the last grant was made by the owner before */
     int passed_by;       /* the previous owner, until it has reported that it is clear */
-    enum group_plan_kind how;
+    enum group_move_kind how;
     char why[GROUP_TEXT_MAX];
-    int64_t holder_since_ms; /* the store has named `holder` since then */
+    int64_t owner_since_ms; /* the store has named `owner` since then */
     int64_t free_since_ms;
     int64_t stop_at_ms;          /* from then on we must not serve; 0: not proven at all */
     bool by_consent;             /* proven by the other nodes, not by the store */
     int64_t lease_ms;            /* our lease in the store stands until then; 0: it is gone */
     int64_t consent_ms;          /* the others, or the guardian, let us serve until then */
     bool proof_known;            /* something of this was said since the start */
-    int64_t consent_given_ms;    /* the baton is not taken before, the holder has our consent */
-    int64_t consent_given_epoch; /* the epoch with which that holder had it */
+    int64_t consent_given_ms;    /* the baton is not taken before, the owner has our consent */
+    int64_t consent_given_epoch; /* the epoch with which that owner had it */
     int64_t forgot_ms;           /* nor before: consent may be forgotten */
     int64_t gone_epoch;          /* our batons up to this one are over for certain */
     int64_t given_epoch; /* those up to this one were to be given away: nothing starts with them */
@@ -330,7 +330,7 @@ struct group {
     enum group_phase phase;
     int64_t now_ms, born_ms;
     int64_t wall_ms;       /* the wall clock at `now_ms`; only maintenance goes by it */
-    int holder;            /* node index, or GROUP_NOBODY */
+    int owner;             /* node index, or GROUP_NOBODY */
     int64_t epoch;         /* of the last grant; 0 before the first */
     int64_t kill_after_ms; /* this node runs resources without a right: its time to stop; else 0 */
     bool was_owned;        /* some node has owned the group: the next start is a failover */
@@ -356,7 +356,7 @@ struct group {
     struct group_move move;
     bool move_ended; /* in the last call of group_step */
     int steps_max;
-    int64_t plan_id, seq, recorded_seq;
+    int64_t move_id, seq, recorded_seq;
     int n_moves;
     int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
 
@@ -367,7 +367,7 @@ struct group {
     int64_t checked_epoch; /* what the check of the invariants saw last */
     bool shadow;
     struct group_would *would; /* in shadow only */
-    const struct owner *owner;
+    const struct ownership *ownership;
     struct group_peers *peers; /* NULL: one controller acts on all nodes */
     bool fencing_tokens;
     uint64_t token, own_token;         /* of the last grant, 0: not known; of ours */
@@ -387,7 +387,7 @@ struct group {
  *   PROVEN    without `by_consent` speaks of our lease, which gives a right to serve only together
  *             with a baton that is bound to it. 0 says that the lease is gone, and with it the
  *             baton: that one is not ours any more, whatever a late snapshot says. The consent of
- *             the others stands until its own end, or until the store names another holder. The
+ *             the others stands until its own end, or until the store names another owner. The
  *             first PROVEN before the first STORE is what the guardian still holds.
  *   GRANT     to this node is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each
  *             with the epoch of the step + 1; RELEASE with the epoch of the step. FAIL means that

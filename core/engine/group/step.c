@@ -46,8 +46,8 @@ static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
     if (g->rules.resource[resource].stop_timeout_ms > 0) {
         return g->rules.resource[resource].stop_timeout_ms;
     }
-    return ms < FAILOVER_STOP_MS || (intent_is_planned(g) && node == g->holder) ? ms
-                                                                                : FAILOVER_STOP_MS;
+    return ms < FAILOVER_STOP_MS || (intent_is_planned(g) && node == g->owner) ? ms
+                                                                               : FAILOVER_STOP_MS;
 }
 
 static const struct group_action_rules *find_action(
@@ -137,8 +137,8 @@ static struct group_record *record_step(
     struct group_record *record = effects_record(g, fx, kind, text);
 
     record->step = move_show_step(g, kind == GROUP_REC_STEP_BEGIN && step->attempt == 1);
-    record->plan_id = record->step >= 0 ? g->move.id : 0;
-    record->plan_kind = (int)g->move.kind;
+    record->move_id = record->step >= 0 ? g->move.id : 0;
+    record->move_kind = (int)g->move.kind;
     record->node = step->node;
     record->step_kind = step->kind;
     record->attempt = step->attempt;
@@ -165,7 +165,7 @@ static bool needs_journal(const struct group *g, const struct group_step_state *
     case GROUP_STEP_SYNC:
         return false;
     case GROUP_STEP_STOP:
-        return step->node == g->holder && g->node[step->node].whole;
+        return step->node == g->owner && g->node[step->node].whole;
     default:
         return g->node[step->node].managed ||
                (step->kind == GROUP_STEP_GRANT && g->recorded_seq < g->intent_seq);
@@ -183,7 +183,7 @@ static void begin_attempt(struct group *g, struct group_effects *fx)
         operation_abort(g, fx, "nothing had to be stopped; the grant is left out");
         return;
     }
-    if (step->kind == GROUP_STEP_GRANT && g->owner->grant_at_once(g, fx)) {
+    if (step->kind == GROUP_STEP_GRANT && g->ownership->grant_at_once(g, fx)) {
         step->status = GROUP_STEP_DONE;
         move_show_step(g, true);
         operation_continue(g, fx, GROUP_OK);
@@ -231,7 +231,7 @@ static void skip_step(struct group *g, struct group_effects *fx, const char *why
 static void run_step(struct group *g, struct group_effects *fx)
 {
     struct group_step_state *step = &g->operation.step;
-    const char *obstacle = g->owner->begin_step(g);
+    const char *obstacle = g->ownership->begin_step(g);
 
     if (obstacle != NULL) {
         skip_step(g, fx, obstacle);
@@ -269,7 +269,7 @@ static void read_outcome(
                       ? GROUP_FAIL
                       : GROUP_UNKNOWN;
     }
-    if (!g->owner->end_step(g, fx, outcome, detail) && outcome == GROUP_OK) {
+    if (!g->ownership->end_step(g, fx, outcome, detail) && outcome == GROUP_OK) {
         outcome = GROUP_UNKNOWN;
         detail = "the answer came too late, or the etcd lease could not be renewed";
     }

@@ -29,9 +29,9 @@ enum kv_kind {
 };
 
 struct kv_baton {
-    char holder[GROUP_NAME_MAX];
+    char owner[GROUP_NAME_MAX];
     int64_t epoch;
-    enum group_plan_kind how;
+    enum group_move_kind how;
     bool passed;
     char why[GROUP_TEXT_MAX];
 };

@@ -1,10 +1,10 @@
 /* The baton as a leased key: what a lease store says, and the times of a lease.
  *
  * With a lease store there is a Baton on every node, and each acts on its own node only. The
- * store holds one key for each group, the baton: it names the holder and the epoch, and is
- * bound to the lease of that holder's Baton. Whoever lets his lease run out has lost it.
+ * store holds one key for each group, the baton: it names the owner and the epoch, and is
+ * bound to the lease of that owner's Baton. Whoever lets his lease run out has lost it.
  *
- * The holder stops by itself before anybody else can start. All its times count from the
+ * The owner stops by itself before anybody else can start. All its times count from the
  * moment before it sent the last renewal that succeeded, on a clock that runs during
  * suspend (CLOCK_BOOTTIME):
  *
@@ -84,12 +84,12 @@ struct lease_answer {
 struct store_snapshot {
     int64_t revision;
     int64_t epoch;            /* of the last grant; 0: there was none */
-    int holder;               /* node, GROUP_NOBODY or GROUP_STRANGER */
+    int owner;                /* node, GROUP_NOBODY or GROUP_STRANGER */
     bool mine;                /* the baton is bound to the lease of the Baton that asks */
     int64_t granted_at;       /* revision of the baton key: another one is another grant */
-    enum group_plan_kind how; /* of the last grant: FAILOVER, FAILBACK, MOVE, START; RESTORE
+    enum group_move_kind how; /* of the last grant: FAILOVER, FAILBACK, MOVE, START; RESTORE
                                  where it was taken up on a node that served already */
-    bool passed;              /* the former holder made the grant, in one transaction */
+    bool passed;              /* the former owner made the grant, in one transaction */
     char why[GROUP_TEXT_MAX];
     bool paused;
     char paused_why[GROUP_TEXT_MAX];

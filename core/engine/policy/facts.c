@@ -29,7 +29,7 @@ enum fact {
     F_INDEX,
     F_PROBES,
     F_FAILED_PROBES,
-    F_GROUP_HOLDER,
+    F_GROUP_OWNER,
     F_NODES,
     F_FLOATING,
     F_ADDRESSES,
@@ -65,14 +65,14 @@ static const enum host_what noted_as[] = {
     [F_FIT] = READ_FIT,
     [F_FIT_WHY] = READ_FIT_WHY,
     [F_FIT_FOR] = READ_FIT_AGE,
-    [F_HOLDS] = READ_HOLDER,
+    [F_HOLDS] = READ_OWNER,
     [F_SERVING] = READ_SERVING,
     [F_SERVING_WHY] = READ_SERVING_WHY,
     [F_OUT] = READ_OUT,
     [F_WANTED] = READ_WANTED,
     [F_WANTED_WHY] = READ_WANTED,
     [F_FAILED_PROBES] = READ_FAILED,
-    [F_GROUP_HOLDER] = READ_HOLDER,
+    [F_GROUP_OWNER] = READ_OWNER,
     [F_EPOCH] = READ_EPOCH,
     [F_PAUSED] = READ_PAUSED,
     [F_MOVES] = READ_MOVES,
@@ -121,7 +121,7 @@ static const struct name {
   group_names[] =
       {
           {"name", F_NAME},
-          {"holder", F_GROUP_HOLDER},
+          {"holder", F_GROUP_OWNER},
           {"nodes", F_NODES},
           {"floating", F_FLOATING},
           {"addresses", F_ADDRESSES},
@@ -351,7 +351,7 @@ int facts_push_node(lua_State *L, int index, int fact)
     }
     group = bound_group(L);
     node = &group->node[index];
-    memo_note(host_policy(L), noted_as[fact], noted_as[fact] == READ_HOLDER ? 0 : index, 0);
+    memo_note(host_policy(L), noted_as[fact], noted_as[fact] == READ_OWNER ? 0 : index, 0);
     switch ((enum fact)fact) {
     case F_STATE:
         lua_pushstring(L, fsm_state_name(node->state));
@@ -372,7 +372,7 @@ int facts_push_node(lua_State *L, int index, int fact)
         push_age(L, group, node->fit_since_ms);
         return 1;
     case F_HOLDS:
-        lua_pushboolean(L, group->holder == index);
+        lua_pushboolean(L, group->owner == index);
         return 1;
     case F_SERVING:
         push_answer(L, node->serving);
@@ -509,11 +509,11 @@ int facts_push_group(lua_State *L, int fact)
     group = bound_group(L);
     memo_note(policy, noted_as[fact], 0, 0);
     switch ((enum fact)fact) {
-    case F_GROUP_HOLDER:
-        if (group->holder == GROUP_NOBODY) {
+    case F_GROUP_OWNER:
+        if (group->owner == GROUP_NOBODY) {
             lua_pushnil(L);
         } else {
-            lua_rawgeti(L, LUA_REGISTRYINDEX, policy->node_ref[group->holder]);
+            lua_rawgeti(L, LUA_REGISTRYINDEX, policy->node_ref[group->owner]);
         }
         return 1;
     case F_EPOCH:

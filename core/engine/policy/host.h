@@ -146,7 +146,7 @@ struct policy_task {
 
 enum host_what { /* something a verdict can read; READ_STATUS and those after it are a probe's */
     READ_CONSTANT = 0, /* the same as long as the policy lives */
-    READ_HOLDER,
+    READ_OWNER,
     READ_EPOCH,
     READ_PAUSED,
     READ_MOVES,

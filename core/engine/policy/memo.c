@@ -80,8 +80,8 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
     const struct group_node *node = &group->node[read->node];
 
     switch ((enum host_what)read->what) {
-    case READ_HOLDER:
-        return (uint64_t)group->holder;
+    case READ_OWNER:
+        return (uint64_t)group->owner;
     case READ_EPOCH:
         return (uint64_t)group->epoch;
     case READ_PAUSED:

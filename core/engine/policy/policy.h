@@ -78,7 +78,7 @@ struct policy_probe {
     int64_t every_ms, timeout_ms;
     bool scripted; /* runs a Lua function; else `request` is made as it stands */
     bool floating; /* asks the floating address, not the node's */
-    bool tripwire; /* between two probes the holder's service is watched: policy_tripwire_request */
+    bool tripwire; /* between two probes the owner's service is watched: policy_tripwire_request */
     const char *pid_file; /* the tripwire watches this process; NULL: it watches a connection */
     int64_t expires_ms; /* probe.alert: what a monitoring system said is unknown after this time */
     /* kind and fields but for the host, which the caller fills in: policy_probe_request */

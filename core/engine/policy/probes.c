@@ -188,7 +188,7 @@ static void check_rate(lua_State *L, int index)
     for (int i = 0; i < policy->table.rules.n_probes; i++) {
         const struct policy_probe *probe = &policy->table.probe[i];
         const struct group_probe_rules *rules = &policy->table.rules.probe[i];
-        int nodes = rules->on == GROUP_ON_HOLDER ? 1 : policy->site->n_nodes;
+        int nodes = rules->on == GROUP_ON_OWNER ? 1 : policy->site->n_nodes;
 
         if (!rules->external && (probe->scripted || probe->request.kind == WORLD_EXEC)) {
             rate += nodes * 1000.0 / (double)probe->every_ms;

@@ -8,7 +8,7 @@
  *   gives   one that is another's now, when nothing is under way there,
  *   loses   all as soon as it can't prove its lease any more, before the store ends that.
  *
- * What the next one has to know (who holds the baton with which epoch, what was under way) is kept
+ * What the next one has to know (who owns the group with which epoch, what was under way) is kept
  * in the store: a record counts as written when the journal has it and the store too, in a
  * transaction that only who has the group can make. Since a step waits for its record, a controller
  * that was stopped or cut off, and does not know yet that others have its groups, begins no step

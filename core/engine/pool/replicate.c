@@ -102,8 +102,8 @@ bool replicate_is_done(const struct pool_member *member)
 void pool_go_on_from(struct group_memory *memory, const struct group_memory *own)
 {
     memory->seq_max = own->seq_max > memory->seq_max ? own->seq_max : memory->seq_max;
-    memory->plan_id_max =
-        own->plan_id_max > memory->plan_id_max ? own->plan_id_max : memory->plan_id_max;
+    memory->move_id_max =
+        own->move_id_max > memory->move_id_max ? own->move_id_max : memory->move_id_max;
 }
 
 void replicate_begin(struct pool_member *member, const char *text, int64_t revision)

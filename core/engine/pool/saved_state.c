@@ -19,12 +19,12 @@ static json_t *node_name_json(const struct site *group, int node)
 
 static json_t *open_json(const struct group_open_move *open, const struct site *group)
 {
-    if (open->kind == GROUP_PLAN_NONE) {
+    if (open->kind == GROUP_MOVE_NONE) {
         return json_null();
     }
     return json_pack(
         "{s:I, s:s, s:o, s:b}", "id", (json_int_t)open->id, "kind",
-        group_plan_name((enum group_plan_kind)open->kind), "taker",
+        group_move_name((enum group_move_kind)open->kind), "taker",
         node_name_json(group, open->target), "by_operator", (int)open->by_operator);
 }
 
@@ -116,11 +116,11 @@ char *saved_state_write(const struct group_memory *memory, const struct site *gr
 {
     json_t *object = json_pack(
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "version",
-        KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan", (json_int_t)memory->plan_id_max,
+        KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan", (json_int_t)memory->move_id_max,
         "epoch", (json_int_t)memory->epoch, "token", json_sprintf("%016" PRIx64, memory->token),
-        "holder", node_name_json(group, memory->holder), "paused", (int)memory->paused,
-        "paused_why", text_json(memory->paused_why), "open", open_json(&memory->open, group),
-        "moves", times_json(memory->move_wall_ms, memory->n_moves), "granted",
+        "holder", node_name_json(group, memory->owner), "paused", (int)memory->paused, "paused_why",
+        text_json(memory->paused_why), "open", open_json(&memory->open, group), "moves",
+        times_json(memory->move_wall_ms, memory->n_moves), "granted",
         (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group), "drills",
         drills_json(&memory->drills), "forced",
         node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY), "servers",
@@ -155,7 +155,7 @@ static void kept_copy(char *to, size_t size, const json_t *object, const char *k
 static struct group_open_move read_open(const json_t *open, const struct site *group)
 {
     return (struct group_open_move){
-        (int)group_plan_named(json_string_value(json_object_get(open, "kind"))), number(open, "id"),
+        (int)group_move_named(json_string_value(json_object_get(open, "kind"))), number(open, "id"),
         names_find(NODES_OF(group), json_string_value(json_object_get(open, "taker"))),
         json_is_true(json_object_get(open, "by_operator"))};
 }
@@ -249,15 +249,15 @@ void saved_state_read(const char *text, const struct site *group, struct group_m
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
-    const char *holder = json_string_value(json_object_get(object, "holder"));
+    const char *owner = json_string_value(json_object_get(object, "holder"));
     const char *token = json_string_value(json_object_get(object, "token"));
 
     group_memory_init(memory);
     memory->seq_max = number(object, "seq");
-    memory->plan_id_max = number(object, "plan");
+    memory->move_id_max = number(object, "plan");
     memory->epoch = number(object, "epoch");
     if (number(object, "version") != KEPT_VERSION || !is_counted(memory->seq_max) ||
-        !is_counted(memory->plan_id_max) || !is_counted(memory->epoch)) {
+        !is_counted(memory->move_id_max) || !is_counted(memory->epoch)) {
         group_memory_init(memory);
         memory->paused = true;
         snprintf(
@@ -268,7 +268,7 @@ void saved_state_read(const char *text, const struct site *group, struct group_m
         return;
     }
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
-    memory->holder = names_find(NODES_OF(group), holder);
+    memory->owner = names_find(NODES_OF(group), owner);
     memory->paused = json_is_true(json_object_get(object, "paused"));
     kept_copy(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
     memory->granted_wall_ms = number(object, "granted");
@@ -281,13 +281,13 @@ void saved_state_read(const char *text, const struct site *group, struct group_m
     read_times(object, group, memory);
     read_servers(json_object_get(object, "servers"), group, memory);
     read_drills(json_object_get(object, "drills"), &memory->drills);
-    if (holder != NULL && memory->holder == GROUP_NOBODY) {
+    if (owner != NULL && memory->owner == GROUP_NOBODY) {
         memory->paused = true;
         snprintf(
             memory->paused_why, sizeof memory->paused_why,
             "%.64s had the baton, and this configuration has no such node: make sure that it does "
             "not serve",
-            holder);
+            owner);
     }
     json_decref(object);
 }

@@ -138,7 +138,7 @@ static struct rtnl_addr *address_object(const struct address *address, int prefi
     rtnl_addr_set_ifindex(object, address->index);
     rtnl_addr_set_prefixlen(object, prefix_len);
     if (address->family == AF_INET6) {
-        /* The old holder is proven out before this one starts, and duplicate address
+        /* The old owner is proven out before this one starts, and duplicate address
          * detection would keep the address unusable for a second or more. */
         rtnl_addr_set_flags(object, IFA_F_NODAD);
         /* Linux prefers the newest address as the source of outgoing connections, unless it is

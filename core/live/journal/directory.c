@@ -60,7 +60,7 @@ static enum baton_err check_directory(const char *path, struct baton_error *erro
     return BATON_OK;
 }
 
-static long holder_of(int fd)
+static long owner_of(int fd)
 {
     char text[32] = "";
     ssize_t got = pread(fd, text, sizeof text - 1, 0);
@@ -68,9 +68,9 @@ static long holder_of(int fd)
     return got > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-static bool holder_lives(int fd)
+static bool owner_lives(int fd)
 {
-    long pid = holder_of(fd);
+    long pid = owner_of(fd);
 
     return pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
 }
@@ -82,7 +82,7 @@ static int lock_file(int fd)
     for (int tries = 1; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
         int failed = errno;
 
-        if (failed != EWOULDBLOCK || holder_lives(fd) || tries == LOCK_TRIES) {
+        if (failed != EWOULDBLOCK || owner_lives(fd) || tries == LOCK_TRIES) {
             return failed;
         }
         usleep(10000);
@@ -93,7 +93,7 @@ static int lock_file(int fd)
 static enum baton_err refuse_directory(const char *path, int fd, struct baton_error *error)
 {
     char who[48] = "another process";
-    long pid = holder_of(fd);
+    long pid = owner_of(fd);
 
     if (pid > 0) {
         snprintf(who, sizeof who, "process %ld", pid);

@@ -151,10 +151,10 @@ const char *journal_kind(int i)
         return group_record_name((enum group_record_kind)i);
     }
     i -= GROUP_REC_DRILL; /* no plan has the kind 0 */
-    if (i <= GROUP_PLAN_START) {
-        return group_plan_name((enum group_plan_kind)i);
+    if (i <= GROUP_MOVE_START) {
+        return group_move_name((enum group_move_kind)i);
     }
-    return i == GROUP_PLAN_START + 1 ? OBSERVATION : NULL;
+    return i == GROUP_MOVE_START + 1 ? OBSERVATION : NULL;
 }
 
 static enum baton_err no_kind(const char *word, size_t len, struct baton_error *error)

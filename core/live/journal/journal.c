@@ -281,7 +281,7 @@ static void journal_copy(char *to, size_t size, const char *text)
 
 static const char *outcome_of_record(const struct group_record *record)
 {
-    bool ends = record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_PLAN_END;
+    bool ends = record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_MOVE_END;
 
     return ends ? group_outcome_name((enum group_outcome)record->outcome) : NULL;
 }
@@ -294,7 +294,7 @@ static void name_ends(
     if (record->kind == GROUP_REC_TRANSITION) {
         journal_copy(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
         journal_copy(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
-    } else if (record->kind == GROUP_REC_PLAN_BEGIN) {
+    } else if (record->kind == GROUP_REC_MOVE_BEGIN) {
         if (record->from != GROUP_NOBODY) {
             journal_copy(to->from, sizeof to->from, group_node_name(group, record->from));
         }
@@ -312,10 +312,10 @@ static void fill_record(
     to->seq = record->seq;
     to->start_record = record->start_record != NULL ? strdup(record->start_record) : NULL;
     to->epoch = record->epoch;
-    to->plan = record->plan_id;
+    to->plan = record->move_id;
     to->kind = group_record_name(record->kind);
-    if (record->plan_kind != GROUP_PLAN_NONE) {
-        to->plan_kind = group_plan_name((enum group_plan_kind)record->plan_kind);
+    if (record->move_kind != GROUP_MOVE_NONE) {
+        to->move_kind = group_move_name((enum group_move_kind)record->move_kind);
     }
     to->outcome = outcome_of_record(record);
     to->step = record->step;

@@ -45,7 +45,7 @@ enum baton_err journal_open(
 void journal_close(struct journal *journal);
 
 /* What it remembers of a group. Blocks; for the start only. Nodes that the journal names
- * and the configuration no longer has: the holder becomes GROUP_NOBODY with an error
+ * and the configuration no longer has: the owner becomes GROUP_NOBODY with an error
  * BATON_INVALID that says so (the caller decides). */
 enum baton_err journal_recall(
     struct journal *journal, const struct site *site, struct group_memory *memory,

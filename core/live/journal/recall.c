@@ -46,8 +46,8 @@ static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct grou
         record->kind = GROUP_REC_HOLD; /* which says nothing of what is remembered */
     }
     record->epoch = sqlite3_column_int64(stmt, 2);
-    record->plan_id = sqlite3_column_int64(stmt, 3);
-    record->plan_kind = (int)group_plan_named(text_at(stmt, 4));
+    record->move_id = sqlite3_column_int64(stmt, 3);
+    record->move_kind = (int)group_move_named(text_at(stmt, 4));
     record->node = node_index(site, text_at(stmt, 5));
     record->outcome = outcome_of_name(text_at(stmt, 7));
     snprintf(record->name, sizeof record->name, "%s", text_at(stmt, 6));
@@ -55,8 +55,8 @@ static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct grou
     record->value[0] = value_at(stmt, 10);
     record->value[1] = value_at(stmt, 11);
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
-           record->epoch <= GROUP_NUMBER_MAX && record->plan_id >= 0 &&
-           record->plan_id <= GROUP_NUMBER_MAX;
+           record->epoch <= GROUP_NUMBER_MAX && record->move_id >= 0 &&
+           record->move_id <= GROUP_NUMBER_MAX;
 }
 
 /* A note or a step of a node that is no more is nobody's. Who had the baton is told by his name. */
@@ -69,7 +69,7 @@ static void recall_take(
     if (record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RELEASE) {
         snprintf(
             stranger, GROUP_NAME_MAX, "%s", gone && record->kind == GROUP_REC_GRANT ? node : "");
-    } else if (gone && record->kind != GROUP_REC_PLAN_BEGIN) {
+    } else if (gone && record->kind != GROUP_REC_MOVE_BEGIN) {
         record->kind = GROUP_REC_HOLD;
     }
     record->node = gone ? GROUP_NOBODY : record->node;
@@ -150,7 +150,7 @@ enum baton_err store_recall(
     if (err == BATON_OK && stranger[0] != '\0') {
         err = baton_fail(
             error, BATON_INVALID,
-            "journal %s: group %s: by the record %s holds the baton with epoch %lld, but the "
+            "journal %s: group %s: by the record %s owns the group with epoch %lld, but the "
             "configuration has no such node: put it back, or make sure that it doesn't serve and "
             "accept that the record is set aside",
             store->file, site->group, stranger, (long long)memory->epoch);

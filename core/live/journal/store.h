@@ -29,7 +29,7 @@ struct store_record {
     int64_t id; /* one sequence for records and observations */
     int64_t wall_ms, boot_ms;
     int64_t seq, epoch, plan;               /* plan 0: none */
-    const char *kind, *plan_kind, *outcome; /* static strings; NULL: none */
+    const char *kind, *move_kind, *outcome; /* static strings; NULL: none */
     int step, attempt;                      /* -1: none */
     int row;                                /* 0: none */
     char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX];

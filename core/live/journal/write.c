@@ -63,7 +63,7 @@ static void bind_record(sqlite3_stmt *stmt, const struct store_record *r)
     bind_text(stmt, 6, r->kind);
     sqlite3_bind_int64(stmt, 7, r->epoch);
     bind_number(stmt, 8, r->plan, 0);
-    bind_text(stmt, 9, r->plan_kind);
+    bind_text(stmt, 9, r->move_kind);
     bind_text(stmt, 10, r->node);
     bind_number(stmt, 11, r->step, -1);
     bind_number(stmt, 12, r->attempt, -1);

@@ -23,7 +23,7 @@ struct peer {
     /* LISTEN */
     struct peer_wait wait;
     struct world_question question;
-    char holder[GROUP_NAME_MAX];
+    char owner[GROUP_NAME_MAX];
 };
 
 static struct peer *peer_of(struct live_request *request)
@@ -88,7 +88,7 @@ static void on_live_peer_done(struct curl_transfer *transfer, CURLcode code)
 static void set_body(struct peer *peer, const struct world_request *wanted)
 {
     json_t *body = json_pack(
-        "{s:o, s:I, s:I}", "holder", text_json(wanted->u.peer.holder), "epoch",
+        "{s:o, s:I, s:I}", "holder", text_json(wanted->u.peer.owner), "epoch",
         (json_int_t)wanted->u.peer.epoch, "hold_ms", (json_int_t)wanted->u.peer.hold_ms);
     char *text = json_dumps(body, JSON_COMPACT);
 
@@ -142,8 +142,8 @@ static void on_asked(void *arg, const struct world_question *question)
     struct world_result result = {.outcome = WORLD_OK, .code = -1, .detail = "asked"};
 
     peer->question = *question; /* it outlives the call where this is within start */
-    snprintf(peer->holder, sizeof peer->holder, "%s", question->holder);
-    peer->question.holder = peer->holder;
+    snprintf(peer->owner, sizeof peer->owner, "%s", question->owner);
+    peer->question.owner = peer->owner;
     result.question = &peer->question;
     live_request_end(&peer->head, &result);
 }

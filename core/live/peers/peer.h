@@ -4,7 +4,7 @@
  *     POST /v1/peer/GROUP    {"holder": "server01", "epoch": 5, "hold_ms": 10000}
  *     200                    {"yes": true, "why": "…"}
  *
- * Who asks must have a certificate of the configured CA that is made out to `holder` (as DNS name
+ * Who asks must have a certificate of the configured CA that is made out to `owner` (as DNS name
  * or IP address, or as CN where it has neither), and that must be another node of the group:
  * 403. A group that is not ours: 404. What can't be understood: 400, 411, 413. Nobody listens for
  * the group, or answers, in time: 503.
@@ -66,7 +66,7 @@ const char *peer_listener_why(const struct peer_listener *listener);
 /* peer_parse.c: the request, as it has come so far. */
 
 struct peer_request {
-    char group[GROUP_NAME_MAX], holder[GROUP_NAME_MAX];
+    char group[GROUP_NAME_MAX], owner[GROUP_NAME_MAX];
     int64_t epoch, hold_ms;
 };
 

@@ -112,7 +112,7 @@ void peer_connection_give(struct peer_connection *visitor, struct peer_wait *wai
 {
     struct world_question question = {
         .ticket = visitor->ticket,
-        .holder = visitor->request.holder,
+        .owner = visitor->request.owner,
         .epoch = visitor->request.epoch,
         .hold_ms = visitor->request.hold_ms,
     };
@@ -134,12 +134,12 @@ static int peer_visitor_judge(struct peer_connection *visitor, const char **why)
         return 404;
     }
     *why = "the certificate does not belong to the holder named in the request";
-    if (!peer_tls_is(bufferevent_openssl_get_ssl(visitor->io), request->holder)) {
+    if (!peer_tls_is(bufferevent_openssl_get_ssl(visitor->io), request->owner)) {
         return 403;
     }
     *why = "the holder is not another node of the group";
-    return names_find(NODES_OF(&config->group[group]), request->holder) != GROUP_NOBODY &&
-                   strcmp(request->holder, config->peers->self) != 0
+    return names_find(NODES_OF(&config->group[group]), request->owner) != GROUP_NOBODY &&
+                   strcmp(request->owner, config->peers->self) != 0
                ? 200
                : 403;
 }

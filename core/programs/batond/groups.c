@@ -56,7 +56,7 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
         state, config->file, policy, group->site, group->config->read_ms, word);
 }
 
-/* A holder that is configured no more may serve on unseen: the
+/* An owner that is configured no more may serve on unseen: the
  * group starts paused, until somebody has looked. */
 enum baton_err daemon_recall(
     struct daemon *daemon, const struct config_group *group, struct group_memory *memory,
@@ -66,7 +66,7 @@ enum baton_err daemon_recall(
     enum baton_err err;
 
     config_site(daemon->config->config, group, &site);
-    memory->holder = GROUP_NOBODY;
+    memory->owner = GROUP_NOBODY;
     err = journal_recall(daemon->journal, &site, memory, error);
     if (err == BATON_INVALID) {
         memory->paused = true;

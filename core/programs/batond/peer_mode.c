@@ -110,7 +110,7 @@ void peer_mode_log_end(struct daemon *daemon)
         const struct group *group = controller_group(daemon->controller[i]);
         int64_t left_ms = group->peers != NULL ? group->peers->stop_at_ms - now_ms : 0;
 
-        if (group->peers != NULL && group->holder == group->peers->self && left_ms > 0) {
+        if (group->peers != NULL && group->owner == group->peers->self && left_ms > 0) {
             daemon_log(
                 daemon, WORLD_WARNING, group->name,
                 "the lease is no longer renewed: the guardian stops the service here unless batond "

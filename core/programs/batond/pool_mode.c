@@ -22,7 +22,7 @@ static int shared_find(const struct pool_mode *shared, int group)
 }
 
 /* What the store has kept counts. Only the numbers of records go on from the journal here, too: its
- * holder is an old one, and may be configured no more. */
+ * owner is an old one, and may be configured no more. */
 static enum baton_err merge(
     struct pool_mode *shared, int group, bool known, struct group_memory *memory,
     struct baton_error *error)

@@ -99,7 +99,7 @@ static void take_machines(
             !controller_group(controller)->node[i].stranger &&
             config_node_way(&was->node[i]) != config_node_way(&wanted->node[i])) {
             controller_command(
-                controller, GROUP_CMD_CONFIRM_OUT, i, false, "the reload",
+                controller, GROUP_CMD_CONFIRM_STOPPED, i, false, "the reload",
                 "the configuration names another machine, and the old one was seen stopped", NULL);
         }
     }

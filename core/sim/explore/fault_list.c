@@ -304,7 +304,7 @@ static void add_operator(struct menu *menu, int at, int n_nodes)
     add_command(menu, at, GROUP_CMD_FAILBACK, GROUP_NOBODY);
     add_command(menu, at, GROUP_CMD_PAUSE, GROUP_NOBODY);
     for (i = 0; i < n_nodes; i++) {
-        add_command(menu, at, GROUP_CMD_CONFIRM_OUT, i);
+        add_command(menu, at, GROUP_CMD_CONFIRM_STOPPED, i);
     }
 }
 
@@ -593,7 +593,7 @@ bool fault_list_sensible(
     if (action->edit != SCENARIO_EDIT_NONE && !run_has_start_record(run)) {
         return false;
     }
-    if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_OUT) {
+    if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_STOPPED) {
         /* Nobody confirms what is not true. */
         return !sim->node[action->node].on && !sim->node[action->node].old.exists;
     }

@@ -104,7 +104,7 @@ static bool all_heard(const struct run *run)
     int64_t epoch;
     int i;
 
-    run_holder(run, &epoch);
+    run_owner(run, &epoch);
     for (i = 0; i < run_instances(run); i++) {
         const struct controller *controller = run_controller_at(run, i);
 
@@ -120,7 +120,7 @@ static bool is_nobodys(const struct run *run, int node)
 {
     int64_t epoch;
 
-    run_holder(run, &epoch);
+    run_owner(run, &epoch);
     return epoch == 0 && sim_serves(run_sim(run), node);
 }
 

@@ -161,8 +161,8 @@ struct course {
     int64_t repaired_ms; /* -1: not yet */
     int64_t epoch;       /* of the last grant */
     int64_t unserved_ms; /* nobody serves since; -1: somebody does */
-    int faults, moves, moves_max, holder;
-    bool served;     /* the holder has, since it is one */
+    int faults, moves, moves_max, owner;
+    bool served;     /* the owner has, since it is one */
     unsigned struck; /* set of nodes that a fault may have harmed, be it over or not */
     bool by_hand;    /* a server may have been started or replaced without Baton */
     bool filled;     /* the journal's disk was full at some time */

@@ -89,7 +89,7 @@ static bool fallen(struct player *player, struct verdict *verdict)
     struct course *course = &player->course;
     int64_t epoch, before = course->epoch;
 
-    run_holder(player->run, &epoch);
+    run_owner(player->run, &epoch);
     course->epoch = epoch;
     if (player->setup->run.peers == NULL || epoch >= before ||
         run_now_ms(player->run) == course->fault_ms) {
@@ -305,7 +305,7 @@ static bool is_spared(const struct sim_node *node, enum group_answer verdict)
 }
 
 /* Can it be known that this one does not serve? Among peers its lease tells, unless it keeps that
- * for something that it can't stop. Else all but the holder were out at the last grant, and stay
+ * for something that it can't stop. Else all but the owner were out at the last grant, and stay
  * so. */
 static bool is_known_out(const struct player *player, const struct sim *sim, int node)
 {
@@ -319,7 +319,7 @@ static bool is_known_out(const struct player *player, const struct sim *sim, int
     if (sim->peers) {
         return !n->on || n->hung || stops;
     }
-    if (player->course.holder >= 0 && node != player->course.holder && !player->course.by_hand) {
+    if (player->course.owner >= 0 && node != player->course.owner && !player->course.by_hand) {
         return true;
     }
     return (group != NULL && group->rules.fence_unconfirmed && sim->fence == SIM_FENCE_WORKS &&
@@ -475,7 +475,7 @@ static bool in_doubt(const struct player *player, int instance, int node)
         return false;
     }
     return n->serving_seen_ms <= player->course.place_ms ||
-           (node == group->holder && !n->whole && n->serving_run <= group->rules.look_fall);
+           (node == group->owner && !n->whole && n->serving_run <= group->rules.look_fall);
 }
 
 /* Does a guard wait for a time that comes soon? */
@@ -545,7 +545,7 @@ static void blame(const struct player *player, const struct group *group)
 
     snprintf(
         text, sizeof text, "%lld plans in %.0f s of one run, the last on %s: %s (%s)",
-        (long long)group->plan_id, as_seconds(run_now_ms(player->run)),
+        (long long)group->move_id, as_seconds(run_now_ms(player->run)),
         group->node[plan->target].name, name, plan->why);
     time_limit_blame(player->limit, text);
 }
@@ -557,7 +557,7 @@ void invariants_endless(const struct player *player)
     for (i = 0; i < run_instances(player->run); i++) {
         const struct group *group = group_at(player->run, i);
 
-        if (group != NULL && group->plan_id >= ENDLESS_PLANS) {
+        if (group != NULL && group->move_id >= ENDLESS_PLANS) {
             blame(player, group);
             return;
         }
@@ -581,7 +581,7 @@ static void held_from_the_start(
 
 bool invariants_done(struct player *player, struct verdict *verdict)
 {
-    int holder = run_holder(player->run, NULL), i;
+    int owner = run_owner(player->run, NULL), i;
 
     for (i = 0; i < run_instances(player->run); i++) {
         const struct group *group = group_at(player->run, i);
@@ -599,7 +599,7 @@ bool invariants_done(struct player *player, struct verdict *verdict)
         }
     }
     verdict->end = PLAY_OK;
-    return holder >= 0 && sim_serves(run_sim(player->run), holder);
+    return owner >= 0 && sim_serves(run_sim(player->run), owner);
 }
 
 /* ---- Commands on the wrong node -------------------------------------------------------------- */

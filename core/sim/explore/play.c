@@ -88,7 +88,7 @@ static enum baton_err make_start(
                         .moves_max = EXPLORE_MOVES_SPARE + (start != STORY_ONE ? 2 : 0),
                         .by_hand = start == STORY_TWO,
                         .struck = start == STORY_TWO ? ~0u : 0,
-                        .holder = GROUP_NOBODY};
+                        .owner = GROUP_NOBODY};
     image_keep(player, &player->start[start]);
     return BATON_OK;
 }
@@ -139,7 +139,7 @@ static bool note(struct player *player, struct verdict *verdict)
     struct course *course = &player->course;
     struct run *run = player->run;
     const struct sim *sim = run_sim(run);
-    int holder, i;
+    int owner, i;
 
     if (run_points(run) != course->points) {
         player->points += run_points(run) - course->points;
@@ -155,11 +155,11 @@ static bool note(struct player *player, struct verdict *verdict)
     for (i = 0; i <= run_instances(run); i++) {
         course->filled = course->filled || sim->instance[i].disk_full;
     }
-    holder = run_holder(run, NULL);
-    if (holder >= 0 && holder != course->holder) {
-        course->moves += course->holder != GROUP_NOBODY && course->served;
+    owner = run_owner(run, NULL);
+    if (owner >= 0 && owner != course->owner) {
+        course->moves += course->owner != GROUP_NOBODY && course->served;
         course->served = false;
-        course->holder = holder;
+        course->owner = owner;
     }
     return invariants_now(player, verdict);
 }

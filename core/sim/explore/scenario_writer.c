@@ -85,7 +85,7 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
         [GROUP_CMD_DRILL] = "drill ",
     };
 
-    if (action->command == GROUP_CMD_CONFIRM_OUT) {
+    if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
         fputs("confirm_stopped(", out);
         put_lua_string(out, action->node < 0 ? "" : sim->node[action->node].name, SIM_NAME_MAX);
         fputs(", ", out);

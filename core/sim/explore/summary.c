@@ -10,11 +10,11 @@ static void summary_command(
     static const char *const words[] = {
         [GROUP_CMD_FAILOVER] = "failover", [GROUP_CMD_FAILBACK] = "failback",
         [GROUP_CMD_PAUSE] = "pause",       [GROUP_CMD_RESUME] = "resume",
-        [GROUP_CMD_DRILL] = "drill",       [GROUP_CMD_CONFIRM_OUT] = "confirm-stopped",
+        [GROUP_CMD_DRILL] = "drill",       [GROUP_CMD_CONFIRM_STOPPED] = "confirm-stopped",
     };
 
     text_append(out, "an operator runs baton %s", words[action->command]);
-    if (action->node >= 0 && action->command == GROUP_CMD_CONFIRM_OUT) {
+    if (action->node >= 0 && action->command == GROUP_CMD_CONFIRM_STOPPED) {
         text_append(out, " for %s", sim->node[action->node].name);
     } else if (action->node >= 0 && action->command == GROUP_CMD_FAILOVER) {
         text_append(out, " --to %s", sim->node[action->node].name);

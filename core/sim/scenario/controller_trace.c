@@ -32,7 +32,7 @@ static void news_step(
 
     trace_point(run, RUN_STEP, news->node, begins, entry.name);
     inject_step(run, entry.name, news->node, begins);
-    if (begins && news->plan_kind == GROUP_PLAN_REMEDY && news->step == 0 && news->attempt <= 1) {
+    if (begins && news->move_kind == GROUP_MOVE_REMEDY && news->step == 0 && news->attempt <= 1) {
         livelock_remedy(run, g, &g->move);
         if (news->step_kind != GROUP_STEP_REMEDY) { /* A restart is known by its name too. */
             inject_step(run, g->rules.remedy[g->move.remedy].action.name, news->node, true);
@@ -88,7 +88,7 @@ static void news_notice(struct run *run, const struct group_record *news)
     if (news->notice == GROUP_NOTICE_DOWN || news->notice == GROUP_NOTICE_UP) {
         return; /* the timeline has the outage as the simulated client saw it */
     }
-    if (news->notice == GROUP_NOTICE_FAILOVER && news->plan_kind != (int)GROUP_PLAN_MOVE) {
+    if (news->notice == GROUP_NOTICE_FAILOVER && news->move_kind != (int)GROUP_MOVE_MANUAL) {
         trace_first(run, SCENARIO_NEVER_FAILOVER);
     } else if (news->notice == GROUP_NOTICE_FAILOVER || news->notice == GROUP_NOTICE_FAILBACK) {
         trace_first(run, SCENARIO_NEVER_FAILBACK);
@@ -138,7 +138,7 @@ void controller_trace(
         news_step(run, g, news, words);
         break;
     case GROUP_REC_GRANT: /* The grant of an adoption is no step: nothing is under way then. */
-        if (!run_among_peers(run) && g->move.kind != GROUP_PLAN_NONE) {
+        if (!run_among_peers(run) && g->move.kind != GROUP_MOVE_NONE) {
             inject_step(run, group_step_name(GROUP_STEP_GRANT), news->node, true);
         }
         break;

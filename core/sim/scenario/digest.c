@@ -54,13 +54,14 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     hash = hash_mix(hash, (uint64_t)n->serving << 8 | (n->serving_seen_ms > 0));
     hash = hash_mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall + 1));
     hash = hash_mix(
-        hash, (uint64_t)n->belief | (uint64_t)n->rogue_reported << 2 | (uint64_t)n->abandoned << 3 |
-                  (uint64_t)n->missed << 4 | (uint64_t)n->answered << 5 | (uint64_t)n->met << 6 |
-                  (uint64_t)n->proven << 7 | (uint64_t)n->given_up << 8 |
-                  (uint64_t)n->shutting_down << 9 | (uint64_t)n->whole << 10 |
-                  (uint64_t)(n->listener[0] != '\0') << 11 | (uint64_t)n->stranger << 12 |
-                  (uint64_t)n->forgetful << 13 | (uint64_t)(n->belief_boot == n->boot) << 14 |
-                  (uint64_t)n->stop_fails << 16 | (uint64_t)n->start_timeouts << 32);
+        hash, (uint64_t)n->belief | (uint64_t)n->instance_reported << 2 |
+                  (uint64_t)n->abandoned << 3 | (uint64_t)n->missed << 4 |
+                  (uint64_t)n->answered << 5 | (uint64_t)n->met << 6 | (uint64_t)n->proven << 7 |
+                  (uint64_t)n->given_up << 8 | (uint64_t)n->shutting_down << 9 |
+                  (uint64_t)n->whole << 10 | (uint64_t)(n->listener[0] != '\0') << 11 |
+                  (uint64_t)n->stranger << 12 | (uint64_t)n->forgetful << 13 |
+                  (uint64_t)(n->belief_boot == n->boot) << 14 | (uint64_t)n->stop_fails << 16 |
+                  (uint64_t)n->start_timeouts << 32);
     hash = n->failing_ms != 0 ? mix_age(hash, now_ms, n->failing_ms) : hash;
     hash = n->stop_fails > 0 ? mix_age(hash, now_ms, n->stop_failed_ms) : hash;
     for (i = 0; i < g->rules.n_resources; i++) {
@@ -104,7 +105,7 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
 {
     int i;
 
-    hash = hash_mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->holder + 1));
+    hash = hash_mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->owner + 1));
     hash = hash_mix(
         hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->hold);
     hash = hash_mix(hash, (uint64_t)(g->hold_node + 1));
@@ -134,12 +135,11 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
     const struct group_peers *p = g->peers;
     int i;
 
-    hash =
-        hash_mix(hash, (uint64_t)p->has_snapshot << 8 | (uint64_t)(p->holder + 2) << 1 | p->mine);
+    hash = hash_mix(hash, (uint64_t)p->has_snapshot << 8 | (uint64_t)(p->owner + 2) << 1 | p->mine);
     hash = hash_mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->by_consent);
     hash = mix_left(hash, now_ms, p->stop_at_ms);
     hash = mix_left(hash, now_ms, p->consent_given_ms);
-    if (p->holder == GROUP_NOBODY) {
+    if (p->owner == GROUP_NOBODY) {
         hash = mix_age(hash, now_ms, p->free_since_ms);
     }
     for (i = 0; i < g->n_nodes; i++) {
@@ -152,7 +152,7 @@ static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
 /* What a daemon that starts now would know. */
 static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
 {
-    hash = hash_mix(hash, (uint64_t)(memory->holder + 1) << 8 | memory->paused);
+    hash = hash_mix(hash, (uint64_t)(memory->owner + 1) << 8 | memory->paused);
     hash = mix_beliefs(hash, memory->belief);
     return hash_mix(
         hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |

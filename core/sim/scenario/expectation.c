@@ -20,8 +20,8 @@ static bool is_so(const struct scenario_expect *expect, const struct moment *mom
     switch (expect->kind) {
     case SCENARIO_EXPECT_STATE:
         return moment->state[expect->node] == expect->state;
-    case SCENARIO_EXPECT_HOLDER:
-        return moment->holder == expect->node;
+    case SCENARIO_EXPECT_OWNER:
+        return moment->owner == expect->node;
     case SCENARIO_EXPECT_SERVES:
         return moment->serves == (expect->node == GROUP_NOBODY ? 0 : 1u << expect->node);
     case SCENARIO_EXPECT_HOLD:
@@ -112,7 +112,7 @@ void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last
     for (i = 0; i < run->scenario->n_expects; i++) {
         switch (run->scenario->expect[i].kind) {
         case SCENARIO_EXPECT_STATE:
-        case SCENARIO_EXPECT_HOLDER:
+        case SCENARIO_EXPECT_OWNER:
         case SCENARIO_EXPECT_SERVES:
         case SCENARIO_EXPECT_HOLD:
             watch_span(run, i, &s);

@@ -265,7 +265,7 @@ static void do_command(struct run *run, const struct scenario_action *action)
     }
     if (refused.code != BATON_OK) {
         trace_more(run, line, GROUP_FAIL, "%s: refused: %.600s", text, refused.text);
-    } else if (action->command == GROUP_CMD_CONFIRM_OUT) {
+    } else if (action->command == GROUP_CMD_CONFIRM_STOPPED) {
         sim_excuse(run->sim, action->node);
     }
 }

@@ -40,9 +40,9 @@ struct moment {
                     among peers its own */
     enum fsm_state state[GROUP_NODES_MAX];
     enum group_answer fit[GROUP_NODES_MAX];
-    int holder; /* by the controller, among peers by the lease store */
+    int owner; /* by the controller, among peers by the lease store */
     int64_t epoch;
-    enum group_hold hold; /* among peers the holder's, or of the first Baton that has one */
+    enum group_hold hold; /* among peers the owner's, or of the first Baton that has one */
     int hold_instance;
     unsigned serves; /* set of nodes, in truth */
     bool client;
@@ -186,7 +186,7 @@ struct run {
     bool served_once;     /* the client was, at some time */
     int64_t outage_from_ms;
     int64_t first_ms[SCENARIO_NEVERS]; /* when it happened first; -1: never */
-    int last_holder;                   /* by the last grant */
+    int last_owner;                    /* by the last grant */
     struct watch *watch;               /* [scenario->n_expects] */
     struct run_verdict *verdict;       /* made at the end */
     int n_verdicts;

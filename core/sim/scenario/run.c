@@ -45,7 +45,7 @@ static void take_groups(const struct run *run, struct moment *now)
 
         now->up |= g != NULL ? 1u << i : 0;
         if (g != NULL && g->hold != GROUP_HOLD_NONE &&
-            (now->hold == GROUP_HOLD_NONE || instance->node == now->holder)) {
+            (now->hold == GROUP_HOLD_NONE || instance->node == now->owner)) {
             now->hold = g->hold;
             now->hold_instance = i;
         }
@@ -71,12 +71,12 @@ static void take_moment(struct run *run, struct moment *now)
         now->client = run->sim->count.client;
     }
     if (run_among_peers(run)) {
-        now->holder = sim_holder(run->sim, &now->epoch);
+        now->owner = sim_owner(run->sim, &now->epoch);
     } else if (controller != NULL) {
-        now->holder = controller_group(controller)->holder;
+        now->owner = controller_group(controller)->owner;
         now->epoch = controller_group(controller)->epoch;
     } else {
-        now->holder = GROUP_NOBODY;
+        now->owner = GROUP_NOBODY;
     }
     take_groups(run, now);
 }
@@ -85,7 +85,7 @@ static bool same_moment(const struct moment *a, const struct moment *b)
 {
     int i;
 
-    if (a->up != b->up || a->holder != b->holder || a->epoch != b->epoch || a->hold != b->hold ||
+    if (a->up != b->up || a->owner != b->owner || a->epoch != b->epoch || a->hold != b->hold ||
         a->serves != b->serves || a->client != b->client) {
         return false;
     }
@@ -130,7 +130,7 @@ static enum baton_err run_prepare(struct run *run, struct baton_error *error)
         run->first_ms[i] = -1;
     }
     run->outage_from_ms = run->effect_ms = -1;
-    run->last_holder = run->moment.holder = run->speaker = GROUP_NOBODY;
+    run->last_owner = run->moment.owner = run->speaker = GROUP_NOBODY;
     run->frozen_ms = run->broken_ms = run->fallen_ms = run->livelock.at_ms = -1;
     run->state_line = -1;
     run->point = memory_zeroed(1, sizeof *run->point);
@@ -215,11 +215,11 @@ static enum baton_err diverges(struct run *run, struct baton_error *error)
 
     if (policy != NULL) {
         const struct policy_table *table = policy_table(policy);
-        enum fsm_event on = plan->kind == GROUP_PLAN_FAILBACK ? FSM_RECLAIM : FSM_PROMOTE;
+        enum fsm_event on = plan->kind == GROUP_MOVE_FAILBACK ? FSM_RECLAIM : FSM_PROMOTE;
 
         file = policy_file(policy);
         line = policy_line(policy);
-        for (i = 0; plan->kind != GROUP_PLAN_NONE && i < table->n_transitions; i++) {
+        for (i = 0; plan->kind != GROUP_MOVE_NONE && i < table->n_transitions; i++) {
             line = table->transition[i].on == on ? table->transition[i].line : line;
         }
     }
@@ -326,12 +326,12 @@ struct controller *run_controller(const struct run *run)
     return NULL;
 }
 
-int run_holder(const struct run *run, int64_t *epoch)
+int run_owner(const struct run *run, int64_t *epoch)
 {
     if (epoch != NULL) {
         *epoch = run->moment.epoch;
     }
-    return run->moment.holder;
+    return run->moment.owner;
 }
 
 const struct run_setup *run_setup(const struct run *run)

@@ -95,7 +95,7 @@ struct run_setup {
     const struct scenario *scenario;
     uint64_t seed;
     bool no_fence_hook; /* the configuration's fence.d has no program, so that hook fails */
-    bool quiet;         /* keep no timeline: only states, holder and counts (the explorer) */
+    bool quiet;         /* keep no timeline: only states, owner and counts (the explorer) */
     bool unchecked;     /* nodes carry out every order, however late: for tests of the explorer */
     bool questions;     /* every question in the timeline, not only those with a new answer */
     bool second; /* see second_group.c: it serves on `second_node`, and ignores the scenario's
@@ -140,9 +140,9 @@ int run_instances(const struct run *run);
 struct controller *run_controller_at(const struct run *run, int instance);
 /* Of the first that runs; NULL: none does. */
 struct controller *run_controller(const struct run *run);
-/* Who holds the baton, by the controller or by the lease store; and its last epoch, which may be
+/* Who owns the group, by the controller or by the lease store; and its last epoch, which may be
  * NULL. */
-int run_holder(const struct run *run, int64_t *epoch);
+int run_owner(const struct run *run, int64_t *epoch);
 const struct run_setup *run_setup(const struct run *run);
 
 /* Has each Baton recorded its resources? Before that it can know nothing of an edit. */

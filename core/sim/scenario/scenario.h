@@ -93,7 +93,7 @@ struct scenario_event {
 
 enum scenario_expect_kind {
     SCENARIO_EXPECT_STATE = 0, /* expect.active("n", {…}), expect.standby …: one a state */
-    SCENARIO_EXPECT_HOLDER,    /* expect.holder("n" or "nobody", {…}) */
+    SCENARIO_EXPECT_OWNER,     /* expect.holder("n" or "nobody", {…}) */
     SCENARIO_EXPECT_SERVES,    /* expect.serves("n" or "nobody", {…}): it and no other,
                                   in truth */
     SCENARIO_EXPECT_HOLD,      /* expect.hold("unconfirmed" …, "none" or "any", {…}) */

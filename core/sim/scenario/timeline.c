@@ -122,7 +122,7 @@ void timeline_span(
             .to_ms = now_ms,
             .node = node,
             .state = moment->state[node],
-            .holds = moment->holder == node,
+            .holds = moment->owner == node,
             .serves = (moment->serves & 1u << node) != 0,
         };
 

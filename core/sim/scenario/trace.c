@@ -180,24 +180,24 @@ static void tell_outage(struct run *run, const struct moment *now)
 
 static void moved_to(struct run *run, int node)
 {
-    if (run->last_holder != GROUP_NOBODY && run->last_holder != node) {
+    if (run->last_owner != GROUP_NOBODY && run->last_owner != node) {
         run->figures.moves++;
         trace_first(run, SCENARIO_NEVER_MOVE);
         expectation_moved(run);
     }
-    run->last_holder = node;
+    run->last_owner = node;
 }
 
 /* Among peers the store's word is what counts, not what each Baton makes of it. */
 static void tell_store(struct run *run, const struct moment *now)
 {
     struct run_entry entry = {
-        .kind = RUN_GRANT, .node = now->holder, .level = WORLD_INFO, .epoch = now->epoch};
+        .kind = RUN_GRANT, .node = now->owner, .level = WORLD_INFO, .epoch = now->epoch};
 
-    if (now->holder == run->moment.holder && now->epoch == run->moment.epoch) {
+    if (now->owner == run->moment.owner && now->epoch == run->moment.epoch) {
         return;
     }
-    trace_point(run, RUN_GRANT, now->holder, false, NULL);
+    trace_point(run, RUN_GRANT, now->owner, false, NULL);
     if (now->epoch > run->moment.epoch) {
         run->figures.grants++;
     }
@@ -205,14 +205,14 @@ static void tell_store(struct run *run, const struct moment *now)
         run->effect_ms != run->sim->now_ms) {
         run->fallen_ms = run->sim->now_ms;
     }
-    if (now->holder == GROUP_NOBODY) {
-        trace_line(run, &entry, "nobody holds the baton any more, by the store");
+    if (now->owner == GROUP_NOBODY) {
+        trace_line(run, &entry, "nobody owns the group any more, by the store");
         return;
     }
-    moved_to(run, now->holder);
+    moved_to(run, now->owner);
     trace_line(
         run, &entry, "%s is granted the baton by the store, epoch %" PRId64,
-        run_node_name(run, now->holder), now->epoch);
+        run_node_name(run, now->owner), now->epoch);
 }
 
 void trace_moment(struct run *run, const struct moment *now)
@@ -263,7 +263,7 @@ static void granted(struct run *run, const struct group_record *record)
     trace_line(
         run, &entry, "%s is granted the baton, epoch %" PRId64, run_node_name(run, record->node),
         record->epoch);
-    if (record->plan_id != 0) {
+    if (record->move_id != 0) {
         inject_step(run, group_step_name(GROUP_STEP_GRANT), record->node, false);
     }
 }
@@ -295,7 +295,7 @@ static void recorded(struct run *run, const struct sim_trace *trace)
                                     .node = GROUP_NOBODY,
                                     .level = WORLD_INFO,
                                     .epoch = record->epoch},
-                "nobody holds the baton");
+                "nobody owns the group");
         }
     }
 }

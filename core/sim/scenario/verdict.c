@@ -104,8 +104,8 @@ static void say_expected(const struct run *run, const struct scenario_expect *ex
         verdict_say(text, "%s %s", run_node_name(run, expect->node), fsm_state_name(expect->state));
         say_span(text, expect);
         break;
-    case SCENARIO_EXPECT_HOLDER:
-        verdict_say(text, "%s to hold the baton", run_node_name(run, expect->node));
+    case SCENARIO_EXPECT_OWNER:
+        verdict_say(text, "%s to own the group", run_node_name(run, expect->node));
         say_span(text, expect);
         break;
     case SCENARIO_EXPECT_SERVES:
@@ -164,7 +164,7 @@ static void say_serving(const struct run *run, unsigned serves, char *text)
     }
 }
 
-/* Among peers the store says who holds the baton, and each node's own Baton its state. */
+/* Among peers the store says who owns the group, and each node's own Baton its state. */
 static bool was_down(const struct run *run, const struct scenario_expect *expect)
 {
     unsigned up = run->watch[expect - run->scenario->expect].was.up;
@@ -172,7 +172,7 @@ static bool was_down(const struct run *run, const struct scenario_expect *expect
     switch (expect->kind) {
     case SCENARIO_EXPECT_SERVES:
         return false;
-    case SCENARIO_EXPECT_HOLDER:
+    case SCENARIO_EXPECT_OWNER:
         return up == 0 && !run_among_peers(run);
     case SCENARIO_EXPECT_STATE:
         return run_among_peers(run) ? !(up & 1u << expect->node) : up == 0;
@@ -198,8 +198,8 @@ static void say_was(const struct run *run, const struct scenario_expect *expect,
     case SCENARIO_EXPECT_STATE:
         verdict_say(why, "it was %s", fsm_state_name(watch->was.state[expect->node]));
         break;
-    case SCENARIO_EXPECT_HOLDER:
-        verdict_say(why, "%s held it", run_node_name(run, watch->was.holder));
+    case SCENARIO_EXPECT_OWNER:
+        verdict_say(why, "%s held it", run_node_name(run, watch->was.owner));
         break;
     case SCENARIO_EXPECT_SERVES:
         say_serving(run, watch->was.serves, why);
@@ -270,7 +270,7 @@ static bool held(const struct run *run, const struct scenario_expect *expect, ch
 
     switch (expect->kind) {
     case SCENARIO_EXPECT_STATE:
-    case SCENARIO_EXPECT_HOLDER:
+    case SCENARIO_EXPECT_OWNER:
     case SCENARIO_EXPECT_SERVES:
     case SCENARIO_EXPECT_HOLD:
         return span_held(run, expect, why);

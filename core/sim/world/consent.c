@@ -30,7 +30,7 @@ static void bring_together(struct sim *sim, const struct sim_instance *instance)
     question->more->talk->asked = true;
     *listens->more->talk = *question->more->talk;
     listens->more->talk->ticket = question->number;
-    sim_response_set(listens, END_SAID, "%s asks", question->more->talk->holder);
+    sim_response_set(listens, END_SAID, "%s asks", question->more->talk->owner);
     queue_take(sim, listens);
     sim_response_no(sim, listens, END_SAID);
 }
@@ -41,7 +41,7 @@ static void start_ask(struct sim *sim, struct event *event, const struct world_r
 
     event->node = (int8_t)names_find(NODES_OF(sim), request->u.peer.node);
     snprintf(
-        event->more->talk->holder, sizeof event->more->talk->holder, "%s", request->u.peer.holder);
+        event->more->talk->owner, sizeof event->more->talk->owner, "%s", request->u.peer.owner);
     event->more->talk->epoch = request->u.peer.epoch;
     event->more->talk->hold_ms = request->u.peer.hold_ms;
     if (event->node == GROUP_NOBODY) {
@@ -145,7 +145,7 @@ void sim_consent_result(
     const struct peer_talk *talk = event->more->talk;
 
     if (event->op == WORLD_PEER_LISTEN && event->end == END_SAID) {
-        *question = (struct world_question){talk->ticket, talk->holder, talk->epoch, talk->hold_ms};
+        *question = (struct world_question){talk->ticket, talk->owner, talk->epoch, talk->hold_ms};
         result->question = question;
     }
 }

@@ -473,7 +473,7 @@ struct sim_store {
     int n_members, on_node[SIM_NODES_MAX]; /* see sim_place_store */
     struct store_content now;
     struct store_content backup; /* as it was before the last grant */
-    int holder;                  /* for sim_holder */
+    int owner;                   /* for sim_holder */
     int64_t epoch;
 };
 
@@ -496,7 +496,7 @@ void sim_store_strike(struct sim *sim, enum sim_fault_kind kind);
 /* ---- consent.c ------------------------------------------------------------------------------- */
 
 struct peer_talk {
-    char holder[GROUP_NAME_MAX];
+    char owner[GROUP_NAME_MAX];
     int64_t epoch, hold_ms;
     uint64_t ticket;
     bool asked; /* ASK: a LISTEN has taken it */

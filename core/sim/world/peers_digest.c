@@ -40,7 +40,7 @@ static uint64_t digest_of_value(struct kv_value *value)
     }
     hash = digest_mix(6, value->kind);
     if (baton != NULL) {
-        hash = digest_mix_text(hash, baton->holder);
+        hash = digest_mix_text(hash, baton->owner);
         hash = digest_mix(hash, (uint64_t)baton->epoch << 16 | baton->how << 1 | baton->passed);
     } else if (wanted != NULL) {
         hash = digest_mix_text(hash, wanted->node);
@@ -192,7 +192,7 @@ uint64_t peers_digest_mix_event(uint64_t hash, const struct sim *sim, const stru
         hash = mix_call(hash, sim, more);
     }
     if (more->talk != NULL) {
-        hash = digest_mix_text(hash, more->talk->holder);
+        hash = digest_mix_text(hash, more->talk->owner);
         hash = digest_mix(hash, (uint64_t)more->talk->epoch << 1 | more->talk->asked);
         hash = digest_mix(hash, (uint64_t)more->talk->hold_ms);
     }

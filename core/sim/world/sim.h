@@ -517,10 +517,10 @@ bool sim_store_is_lost(const struct sim *sim);
 /* Among peers: the guardian of this node was killed, and no other one is armed yet: until then
  * nothing stops the service where its Baton can't. */
 bool sim_guardian_is_dead(const struct sim *sim, int node);
-/* Among peers: whom the lease store names as the holder now, in truth, whoever can reach it; and
+/* Among peers: whom the lease store names as the owner now, in truth, whoever can reach it; and
  * the epoch of the last grant in it, which may be NULL. GROUP_NOBODY where nobody has the baton or
  * all in the store is lost. */
-int sim_holder(const struct sim *sim, int64_t *epoch);
+int sim_owner(const struct sim *sim, int64_t *epoch);
 
 /* The daemon is killed: nothing that it waits for is answered any more. Requests under way
  * take effect on the nodes all the same; records not durable yet are lost, unless

@@ -318,7 +318,7 @@ static void store_changed(struct sim *sim)
 {
     struct sim_store *store = sim->store;
 
-    store->holder = GROUP_NOBODY;
+    store->owner = GROUP_NOBODY;
     store->epoch = 0;
     for (int i = 0; i < store->now.n_pairs; i++) {
         const struct kv_pair *pair = store->now.pair[i];
@@ -326,7 +326,7 @@ static void store_changed(struct sim *sim)
         const char *text = kv_as(pair->value, KV_TEXT), *name = strchr(pair->key, '/');
 
         if (baton != NULL) {
-            store->holder = names_find(NODES_OF(sim), baton->holder);
+            store->owner = names_find(NODES_OF(sim), baton->owner);
         } else if (text != NULL && name != NULL && strcmp(name, "/epoch") == 0) {
             store->epoch = strtoll(text, NULL, 10);
         }
@@ -384,7 +384,7 @@ void sim_store_open(struct sim *sim)
 {
     sim->store = memory_zeroed(1, sizeof *sim->store);
     sim->store->now.revision = sim->store->term = 1;
-    sim->store->holder = GROUP_NOBODY;
+    sim->store->owner = GROUP_NOBODY;
 }
 
 void sim_store_close(struct sim *sim)
@@ -482,10 +482,10 @@ bool sim_store_is_lost(const struct sim *sim)
     return sim->store->lost;
 }
 
-int sim_holder(const struct sim *sim, int64_t *epoch)
+int sim_owner(const struct sim *sim, int64_t *epoch)
 {
     if (epoch != NULL) {
         *epoch = sim->store->epoch;
     }
-    return sim->store->holder;
+    return sim->store->owner;
 }

@@ -76,7 +76,7 @@ configure web '<peers self="server01"><etcd><endpoint url="http://127.0.0.1:2379
 sed -i 's,<ssh/>,,' "$work/baton.xml"
 start_daemon web.log as_service
 ok "a service has fields without any <log>" finds '^level=info group=web' BATON_GROUP=web
-ok "it holds the baton" holder_is server01
+ok "it owns the group" holder_is server01
 stop_daemon
 ok "the guardian's lines have the group, too" finds 'the service is stopped' -t baton-guardian BATON_GROUP=web
 

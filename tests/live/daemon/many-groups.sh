@@ -30,7 +30,7 @@ return policy {
     status_every = 60,
     probes = { ssh = probe.tcp { port = 22, every = 60 } },
     health = function() return true, "always" end,
-    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(60) } },
+    transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(60) } },
 }
 LUA
 {

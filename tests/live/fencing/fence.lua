@@ -44,7 +44,7 @@ return policy {
         },
     },
     health = function(node) return node.health.ok end,
-    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(0) } },
+    transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
     fence = {
         action { name = "fence: ask nicely", run = function() return false, "it does not listen" end },
         fence.ipmi { address = "127.0.0.1", port = param.ipmi_port, user = "baton", deadline = 10,

@@ -136,7 +136,7 @@ local service = require("resource").new {
 }
 return policy {
     defaults = false, resources = { service }, settle = 0.3,
-    transitions = { { from = "Standby", to = "FailingOver", when = holder_unfit_for(1) } },
+    transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(1) } },
 }
 LUA
 files='ca="ca/ca.pem" certificate="node.pem" key="ca/server01.key"'

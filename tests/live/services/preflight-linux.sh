@@ -142,5 +142,5 @@ check "and that it is so again" wait_for 60 ready '.ok'
 # ---- The servers --------------------------------------------------------------------------------
 
 with_config cluster >"$LAB_DIR/cluster"
-check "the servers" grep -qE "^server01 +$(lab_address server01) +1 +Active, holds the baton +yes +runs" "$LAB_DIR/cluster"
+check "the servers" grep -qE "^server01 +$(lab_address server01) +1 +Active, owns the group +yes +runs" "$LAB_DIR/cluster"
 check "both" grep -qE "^server02 +$(lab_address server02) +2 +Standby +no +stopped" "$LAB_DIR/cluster"

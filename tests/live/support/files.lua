@@ -80,8 +80,8 @@ return policy {
         return node.health.ok
     end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = holder_unfit_for(0) },
-        { from = "Standby", to = "FailingBack", when = preferred_fit_for(3600) },
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(3600) },
     },
     alerts = param.alerts == "command" and { down = "failover", clear = "failback" } or nil,
     settle = 0.3,

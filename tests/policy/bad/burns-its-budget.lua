@@ -27,6 +27,6 @@ return policy {
         return node.smtp.ok
     end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
     },
 }

@@ -26,7 +26,7 @@ return policy {
     },
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
     },
     fence = { power_off },
     unconfirmed = "fence",

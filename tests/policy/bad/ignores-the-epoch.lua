@@ -1,6 +1,6 @@
 --- Bad: it ignores the epoch. A probe keeps the address "alive" on every server that was ever
---- seen with it, whoever holds the baton now. C drops steps of an older grant; what a probe does
---- behind its back, it does not see before a server serves without the baton.
+--- seen with it, whoever owns the group now. C drops steps of an older grant; what a probe does
+--- behind its back, it does not see before a server runs an unexpected instance.
 
 local address  = require "address"
 local guards   = require "guards"
@@ -33,6 +33,6 @@ return policy {
     },
     health = function(node) return node.smtp.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
     },
 }

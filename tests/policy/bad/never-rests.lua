@@ -11,7 +11,7 @@ return policy {
     },
     health = function(node) return node.smtp.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(6) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(6) },
     },
     remediation = {
         {

@@ -27,6 +27,6 @@ return policy {
     look_deadline = 7,
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
     },
 }

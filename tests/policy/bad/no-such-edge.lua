@@ -11,6 +11,6 @@ return policy {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
     },
     transitions = {
-        { from = "Standby", to = "Active", when = guards.holder_unfit_for(0) },
+        { from = "Standby", to = "Active", when = guards.active_unhealthy_for(0) },
     },
 }

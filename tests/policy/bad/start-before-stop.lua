@@ -29,7 +29,7 @@ return policy {
     },
     health = function(node) return node.smtp.ok end,
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(0) },
-        { from = "Standby", to = "FailingBack", when = guards.preferred_fit_for(600) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = guards.preferred_healthy_for(600) },
     },
 }

@@ -15,6 +15,6 @@ return policy {
     defaults = false,
     resources = { queue },
     transitions = {
-        { from = "Standby", to = "FailingOver", when = guards.holder_unfit_for(3) },
+        { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(3) },
     },
 }

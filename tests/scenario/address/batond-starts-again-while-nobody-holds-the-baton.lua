@@ -1,5 +1,5 @@
 -- Who is out is remembered between two holders, too.
-return scenario "batond starts again while nobody holds the baton" {
+return scenario "batond starts again while nobody owns the group" {
     at(30, crash "server02"),
     at(60, action_fails "address.add"),
     at(60, kill_daemon { restart = 30 }),

@@ -1,4 +1,4 @@
--- Hot standby: the mail service dies on the server that does not hold the baton. It is started
+-- Hot standby: the mail service dies on the server that does not own the group. It is started
 -- again there, so that the standby is one; clients do not notice.
 return scenario "the service of the hot standby dies" {
     at(60, crash_service "server02"),

@@ -250,8 +250,7 @@ TEST(a_command_reaches_the_group_with_who_and_why)
     ck_said("confirm-stopped by alice (");
     ck_said("via socket: unplugged");
     assert_error(
-        "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused",
-        "holds the baton already");
+        "POST /v1/groups/mail/failover {\"to\":\"server01\"}", "refused", "owns the group already");
 }
 
 TEST(an_alarm_reaches_the_group_and_what_came_of_it_is_answered)
@@ -758,7 +757,7 @@ TEST(a_move_that_another_baton_refuses_says_why)
     be_peer("server02");
     fd = dial();
     send_move(fd, "\"to\":\"server01\",\"wait\":true");
-    assert_end(fd, false, "server01 holds the baton already");
+    assert_end(fd, false, "server01 owns the group already");
     close(fd);
 }
 
@@ -806,7 +805,7 @@ TEST(a_watcher_hears_the_answer)
     line = get(fd);
     ck_assert_str_eq(text_of(line, "event"), "answer");
     ck_assert(json_is_true(json_object_get(line, "refused")));
-    ck_assert_str_eq(text_of(line, "text"), "server01 holds the baton already");
+    ck_assert_str_eq(text_of(line, "text"), "server01 owns the group already");
     json_decref(line);
     close(fd);
 }

@@ -216,7 +216,7 @@ static const struct {
     {PEERS("<etcd prefix='/baton/'>" ENDPOINT "</etcd>\n"), 2, "must be a path like /baton"},
     /* Who could listen, or pretend. */
     {PEERS("<etcd><endpoint url='http://10.9.0.11:2379'/></etcd>\n"), 2,
-     "anybody can read and change who holds the baton: use https, or set allow-plain=\"yes\""},
+     "anybody can read and change who owns the group: use https, or set allow-plain=\"yes\""},
     {PEERS("<etcd><endpoint url='http://127.0.0.1.evil.org:2379'/></etcd>\n"), 2, "use https"},
     {"<baton>\n<secret name='pw' file='p.lua'/>\n<peers>\n"
      "<etcd user='baton' password='pw' allow-plain='yes'>"

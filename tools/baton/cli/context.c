@@ -88,7 +88,7 @@ static void make_state(struct context *context, struct context_group *group)
     struct group_setup setup = {
         .site = policy_of_site(group->policy),
         .rules = &policy_table(group->policy)->rules,
-        .memory = {.holder = GROUP_NOBODY},
+        .memory = {.owner = GROUP_NOBODY},
         .now_ms = world_now_ms(context->world),
     };
 

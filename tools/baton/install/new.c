@@ -39,30 +39,30 @@ static void catch_signals(void)
 /* ---- What runs already ------------------------------------------------------------------- */
 
 /* The service stays where its clients are: with the address, else on the first that runs it. */
-static bool find_holder(struct wizard *wizard)
+static bool find_owner(struct wizard *wizard)
 {
     struct new_server *server, *runs = NULL;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
-        if (server->has_address && wizard->holder != NULL) {
+        if (server->has_address && wizard->owner != NULL) {
             return new_fail(
                 wizard, BATON_REFUSED, "%s is on %s and on %s. Remove it from one of them",
-                wizard->floating, wizard->holder->name, server->name);
+                wizard->floating, wizard->owner->name, server->name);
         }
-        wizard->holder = server->has_address ? server : wizard->holder;
+        wizard->owner = server->has_address ? server : wizard->owner;
         runs = runs == NULL && server->runs ? server : runs;
     }
-    if (wizard->holder != NULL && !wizard->holder->runs && runs != NULL) {
+    if (wizard->owner != NULL && !wizard->owner->runs && runs != NULL) {
         return new_fail(
             wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop it, or remove the address",
-            wizard->floating, wizard->holder->name, wizard->unit, runs->name);
+            wizard->floating, wizard->owner->name, wizard->unit, runs->name);
     }
-    wizard->holder = wizard->holder != NULL ? wizard->holder : runs;
+    wizard->owner = wizard->owner != NULL ? wizard->owner : runs;
     return true;
 }
 
 /* Baton would restart a healthy service, and then move it, if its probe could not reach it. */
-static bool holder_answers(struct wizard *wizard)
+static bool owner_answers(struct wizard *wizard)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
     struct timeval patience = {CONNECT_S, 0};
@@ -71,8 +71,8 @@ static bool holder_answers(struct wizard *wizard)
     int fd;
 
     snprintf(port, sizeof port, "%d", wizard->port);
-    if (wizard->port == 0 || wizard->holder == NULL || !wizard->holder->runs ||
-        getaddrinfo(wizard->holder->address, port, &hints, &found) != 0) {
+    if (wizard->port == 0 || wizard->owner == NULL || !wizard->owner->runs ||
+        getaddrinfo(wizard->owner->address, port, &hints, &found) != 0) {
         return true;
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -83,7 +83,7 @@ static bool holder_answers(struct wizard *wizard)
             &wizard->error, BATON_REFUSED,
             "%s runs on %s, but %s port %s does not answer: %s. Baton would take it for dead. Let "
             "it listen on all addresses and open the firewall, or use --port none",
-            wizard->unit, wizard->holder->name, wizard->holder->address, port,
+            wizard->unit, wizard->owner->name, wizard->owner->address, port,
             strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
     }
     if (fd >= 0) {
@@ -109,7 +109,7 @@ static void print_plan(const struct wizard *wizard)
     }
     fprintf(out, "  - check the servers, and take all this back if a check fails\n");
     for (server = wizard->server; server < end; server++) {
-        if (server->runs && server != wizard->holder) {
+        if (server->runs && server != wizard->owner) {
             fprintf(
                 out, "  - STOP %s on %s: only one server may run it\n", wizard->unit, server->name);
         }
@@ -117,7 +117,7 @@ static void print_plan(const struct wizard *wizard)
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
     new_print_group(wizard, out);
     fprintf(out, "\n  - start batond; one that runs is reloaded or restarted\n");
-    server = wizard->holder != NULL ? wizard->holder : wizard->server;
+    server = wizard->owner != NULL ? wizard->owner : wizard->server;
     fprintf(
         out, "  - %s %s on %s%s%s\n", server->runs ? "take over the running" : "start",
         wizard->unit, server->name, wizard->floating[0] != '\0' ? ", with the address " : "",
@@ -133,10 +133,10 @@ static bool get_consent(struct wizard *wizard)
 {
     char question[2 * NEW_WORD_SIZE];
 
-    if (wizard->holder != NULL && !wizard->args->take_over) {
+    if (wizard->owner != NULL && !wizard->args->take_over) {
         snprintf(
             question, sizeof question, "%s is in use on %s. May Baton take it over?",
-            wizard->holder->runs ? wizard->unit : wizard->floating, wizard->holder->name);
+            wizard->owner->runs ? wizard->unit : wizard->floating, wizard->owner->name);
         if (!new_ask_yes(wizard, question, "--take-over")) {
             return false;
         }
@@ -227,7 +227,7 @@ static bool make_changes(struct wizard *wizard)
     }
     ok = ok && passes_preflight(wizard) && !new_stopped;
     for (server = wizard->server; ok && server < end; server++) {
-        if (server->runs && server != wizard->holder) {
+        if (server->runs && server != wizard->owner) {
             ok = new_systemctl(wizard, server, "stop");
             server->stopped = true;
         }
@@ -299,7 +299,7 @@ static bool start_batond(struct wizard *wizard, const struct args *args)
                output.complaint, wizard->file);
 }
 
-/* A holder counts as fit while its address is not probed yet, though clients may not reach it. */
+/* An owner counts as fit while its address is not probed yet, though clients may not reach it. */
 static bool lacks_address(const json_t *node)
 {
     const json_t *probe;
@@ -402,7 +402,7 @@ static int run_steps(struct wizard *wizard)
     static const char untouched[] = "Nothing was changed.";
 
     if (!new_read_existing(wizard) || !new_read_password(wizard) || !new_ask_all(wizard) ||
-        !find_holder(wizard) || !holder_answers(wizard)) {
+        !find_owner(wizard) || !owner_answers(wizard)) {
         return report_failure(wizard, untouched);
     }
     new_name_files(wizard);

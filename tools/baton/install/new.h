@@ -45,7 +45,7 @@ struct wizard {
 
     int n_servers;
     struct new_server server[SITE_NODES_MAX];
-    struct new_server *holder; /* Where the service runs and stays; NULL if it runs nowhere. */
+    struct new_server *owner; /* Where the service runs and stays; NULL if it runs nowhere. */
     char user[NEW_WORD_SIZE], unit[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
     char floating[INET6_ADDRSTRLEN], interface[32]; /* Empty without a floating address. */
     int prefix, port;                               /* Port 0: the unit's state is probed. */

@@ -105,7 +105,7 @@ static json_t *role_of(const json_t *node, int index)
         return json_string(index == 0 ? "primary" : "standby");
     }
     if (bool_at(node, "owns_group")) {
-        return json_sprintf("%s, holds the baton", text_at(node, "state"));
+        return json_sprintf("%s, owns the group", text_at(node, "state"));
     }
     return json_string(text_at(node, "state"));
 }

@@ -15,7 +15,7 @@
 #define LINES_MAX      20    /* of each stream of a program */
 
 struct sample { /* what the facts are made of */
-    const char *event, *group, *node, *other, *holder, *hold, *address, *state, *why;
+    const char *event, *group, *node, *other, *owner, *hold, *address, *state, *why;
     const struct site *site;
     char floating_all[SITE_ADDRESSES_TEXT_MAX];
     char epoch[24];
@@ -56,7 +56,7 @@ static bool is_one_of(const char *event, const char *const *events)
     return *events != NULL;
 }
 
-/* The holder is the true one where batond says who that is, so that a hook that follows it finds
+/* The owner is the true one where batond says who that is, so that a hook that follows it finds
  * all as it is. */
 static enum baton_err make_sample(struct test *test, struct baton_error *error)
 {
@@ -70,12 +70,12 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     sample->group = group->config->name;
     sample->site = &group->site;
     site_addresses_text(sample->site, sample->floating_all);
-    sample->holder = text_at(status, "active_node");
+    sample->owner = text_at(status, "active_node");
     sample->hold = text_at(json_object_get(status, "blocked"), "name");
-    if (sample->holder[0] == '\0') {
-        sample->holder = group->config->node[0].name;
+    if (sample->owner[0] == '\0') {
+        sample->owner = group->config->node[0].name;
     }
-    sample->node = wanted != NULL ? wanted : sample->holder;
+    sample->node = wanted != NULL ? wanted : sample->owner;
     i = names_find(NODES_OF(group->config), sample->node);
     if (i == GROUP_NOBODY) {
         return baton_fail(
@@ -87,7 +87,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     snprintf(
         sample->epoch, sizeof sample->epoch, "%lld",
         (long long)(status != NULL ? int_at(status, "epoch") : 1));
-    sample->state = strcmp(sample->node, sample->holder) == 0 ? "Active" : "Standby";
+    sample->state = strcmp(sample->node, sample->owner) == 0 ? "Active" : "Standby";
     sample->why = "a test by baton hooks test: nothing has happened";
     return BATON_OK;
 }
@@ -107,7 +107,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
     fact[n++] = (struct world_pair){"EVENT", sample->event};
     fact[n++] = (struct world_pair){"GROUP", sample->group};
     fact[n++] = (struct world_pair){"NODE", sample->node};
-    fact[n++] = (struct world_pair){"ACTIVE_NODE", sample->holder};
+    fact[n++] = (struct world_pair){"ACTIVE_NODE", sample->owner};
     fact[n++] = (struct world_pair){"EPOCH", sample->epoch};
     if (hooks_role(sample->event) == HOOKS_PROVE) {
         fact[n++] = (struct world_pair){"ADDRESS", sample->address};
@@ -303,7 +303,7 @@ static int hooks_test_finish(struct test *test)
     }
     result = json_pack(
         "{s:b,s:s,s:s,s:s,s:s,s:s,s:b,s:O}", "ok", ok, "event", sample->event, "group",
-        sample->group, "node", sample->node, "active_node", sample->holder, "user", user_of(test),
+        sample->group, "node", sample->node, "active_node", sample->owner, "user", user_of(test),
         "really", args->really, "hooks", test->hooks);
     if (args->json) {
         print_json(result);

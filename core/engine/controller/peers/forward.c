@@ -1,5 +1,5 @@
 /* Commands among peers: a pause is put into the store, for all; a move is made by the Baton that
- * holds the baton, and a maintenance by the Baton of its server. If that is another one, the
+ * owns the group, and a maintenance by the Baton of its server. If that is another one, the
  * command is put into the store and the answer waited for. A forwarded command that nobody takes up
  * is withdrawn, so that it is not done an hour later. */
 #include "base/text.h"
@@ -39,7 +39,7 @@ static void command_stored(void *arg, uint64_t request, const struct world_resul
     if (result->outcome == WORLD_OK) {
         forwarded_tell(
             c, false,
-            order->command == GROUP_CMD_CONFIRM_OUT
+            order->command == GROUP_CMD_CONFIRM_STOPPED
                 ? "the server is recorded as gone: no change of the configuration waits for it"
             : order->command == GROUP_CMD_PAUSE ? "the group is paused on all nodes"
                                                 : "the group is resumed on all nodes");
@@ -178,7 +178,7 @@ static void put_forwarded(struct controller *c, const struct group_event *event)
     order->request = world_start(c->world, &request, on_forwarded, c);
 }
 
-/* Whose Baton makes a move: the holder's; with no holder that of the target, or of
+/* Whose Baton makes a move: the owner's; with no owner that of the target, or of
  * the first one that is fit. */
 static int mover(const struct controller *c, int target)
 {
@@ -186,8 +186,8 @@ static int mover(const struct controller *c, int target)
     const struct group *g = c->group;
     int i;
 
-    if (k->snapshot.holder != GROUP_NOBODY || target != GROUP_NOBODY) {
-        return k->snapshot.holder != GROUP_NOBODY ? k->snapshot.holder : target;
+    if (k->snapshot.owner != GROUP_NOBODY || target != GROUP_NOBODY) {
+        return k->snapshot.owner != GROUP_NOBODY ? k->snapshot.owner : target;
     }
     for (i = 0; i < g->n_nodes; i++) {
         if (g->node[i].fit == GROUP_YES && (i == k->self || k->snapshot.member[i] != NULL)) {
@@ -232,7 +232,7 @@ enum baton_err controller_strike_out(
     if (k->order.open) {
         return refuse_second_order(k, error);
     }
-    event.u.operator.command = GROUP_CMD_CONFIRM_OUT;
+    event.u.operator.command = GROUP_CMD_CONFIRM_STOPPED;
     event.u.operator.by = by;
     event.u.operator.reason = reason;
     open_order(controller, &event);
@@ -305,7 +305,7 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
                : controller_take(c, &event, &error);
     answer->handled = answer->open.id = forwarded->id;
     answer->open.refused = err != BATON_OK;
-    answer->plan_id = c->group->move.id != plan_before ? c->group->move.id : 0;
+    answer->move_id = c->group->move.id != plan_before ? c->group->move.id : 0;
     answer->cancelled.id = 0;
     answer->next_ms = 0;
     snprintf(
@@ -317,7 +317,7 @@ void forward_cancelled(struct controller *c, const char *why)
 {
     struct keeper_answer *answer = c->keeper != NULL ? &c->keeper->answer : NULL;
 
-    if (answer != NULL && answer->plan_id == c->group->move.id) {
+    if (answer != NULL && answer->move_id == c->group->move.id) {
         answer->cancelled = (struct lease_answer){.id = answer->handled, .refused = true};
         text_copy(answer->cancelled.text, sizeof answer->cancelled.text, why);
     }

@@ -43,7 +43,7 @@ static void grant_ask(struct controller *c)
     request.u.lease.to = group_node_name(c->group, c->group->operation.node);
     request.u.lease.how = group_grant_kind(c->group);
     request.u.lease.why =
-        c->group->move.kind != GROUP_PLAN_NONE ? c->group->move.why : c->group->operation.row->why;
+        c->group->move.kind != GROUP_MOVE_NONE ? c->group->move.why : c->group->operation.row->why;
     step->request = world_start(c->world, &request, grant_answered, c);
 }
 

@@ -123,7 +123,7 @@ static bool is_needed(const struct controller *c)
     const struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
-    return c->group->holder == k->self || c->group->peers->mine || k->snapshot.mine ||
+    return c->group->owner == k->self || c->group->peers->mine || k->snapshot.mine ||
            k->grant.arming || (grant_under_way(c) && !group_is_clear(n)) ||
            (n->belief == GROUP_MAY_RUN && n->met &&
             (n->serving == GROUP_YES || n->listener[0] == '\0'));

@@ -94,7 +94,7 @@ static void renewed_in_time(struct controller *c)
         snapshot_confirm_members(c);
     }
     publish_verify(c);
-    if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.holder == k->self) {
+    if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.owner == k->self) {
         k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
         snapshot_again(c);
     }
@@ -124,7 +124,7 @@ static void unanswered(struct controller *c, const char *detail)
     struct lease_keeper *k = c->keeper;
     const struct group_peers *peers = c->group->peers;
     int64_t now = world_now_ms(c->world);
-    bool holds = c->group->holder == k->self && now < peers->stop_at_ms;
+    bool holds = c->group->owner == k->self && now < peers->stop_at_ms;
     char at[16];
 
     if (k->lease.silent_ms == 0) {
@@ -310,7 +310,7 @@ void lease_keeper_start(struct controller *c, const struct controller_setup *set
     k->times = setup->times;
     k->guardian = setup->guardian && !setup->shadow;
     k->peer_consent = setup->peer_consent && !setup->shadow;
-    k->snapshot.holder = GROUP_NOBODY;
+    k->snapshot.owner = GROUP_NOBODY;
     k->snapshot.current_ms = world_now_ms(c->world);
     lease_keeper_read_policy(c);
     if (setup->shadow) {
@@ -362,7 +362,7 @@ const struct lease_client *controller_lease_client(const struct controller *cont
     return controller->lease_client;
 }
 
-/* News of another node counts for as long as a renewal lets a holder serve. After that, the holder
+/* News of another node counts for as long as a renewal lets an owner serve. After that, the owner
  * may have stopped without a word. */
 void controller_sight(const struct controller *controller, struct controller_sight *out)
 {
@@ -370,7 +370,7 @@ void controller_sight(const struct controller *controller, struct controller_sig
     const struct group_peers *p = controller->group->peers;
     int64_t now_ms = world_now_ms(controller->world);
 
-    *out = (struct controller_sight){.failsafe_holder = GROUP_NOBODY};
+    *out = (struct controller_sight){.failsafe_owner = GROUP_NOBODY};
     if (p == NULL) {
         return;
     }
@@ -379,13 +379,13 @@ void controller_sight(const struct controller *controller, struct controller_sig
         out->stale_ms = now_ms - out->current_ms;
     }
     if (k->consent.given_ms != 0 && now_ms < lease_stop_at_ms(&k->times, k->consent.given_ms) &&
-        (out->stale_ms > 0 || p->holder == GROUP_NOBODY)) {
-        out->failsafe_holder = k->consent.given_to;
+        (out->stale_ms > 0 || p->owner == GROUP_NOBODY)) {
+        out->failsafe_owner = k->consent.given_to;
         out->asked_ago_ms = now_ms - k->consent.given_ms;
     }
-    out->blind = out->failsafe_holder != GROUP_NOBODY ||
-                 (out->stale_ms > 0 && controller->group->holder != p->self &&
-                  (!p->has_snapshot || (p->holder != p->self && p->holder != GROUP_NOBODY)));
+    out->blind = out->failsafe_owner != GROUP_NOBODY ||
+                 (out->stale_ms > 0 && controller->group->owner != p->self &&
+                  (!p->has_snapshot || (p->owner != p->self && p->owner != GROUP_NOBODY)));
 }
 
 void controller_lease(const struct controller *controller, struct controller_lease *out)

@@ -1,6 +1,6 @@
-/* Failsafe: the store does not answer, and the holder asks all other nodes for their consent, that
+/* Failsafe: the store does not answer, and the owner asks all other nodes for their consent, that
  * they do not serve and leave the baton alone. One no, or one that is silent, and the lease goes
- * on running out. And the other way round: what another holder asks us, the group answers. */
+ * on running out. And the other way round: what another owner asks us, the group answers. */
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
@@ -72,7 +72,7 @@ static void ask_all(struct controller *c)
     s->asked_ms = world_now_ms(c->world);
     s->no = 0;
     request.u.peer.op = WORLD_PEER_ASK;
-    request.u.peer.holder = group_node_name(c->group, k->self);
+    request.u.peer.owner = group_node_name(c->group, k->self);
     request.u.peer.epoch = c->group->epoch;
     request.u.peer.hold_ms = k->times.ttl_ms;
     for (i = 0; i < c->group->n_nodes; i++) {
@@ -95,7 +95,7 @@ static int64_t when_to_ask(const struct controller *c)
     int64_t sent_ms = lease_sent_ms(&k->times, p->stop_at_ms);
 
     /* Our list of servers counts only if it is the agreed one. */
-    if (!k->peer_consent || p->difference[0] != '\0' || c->group->holder != k->self ||
+    if (!k->peer_consent || p->difference[0] != '\0' || c->group->owner != k->self ||
         world_now_ms(c->world) >= p->stop_at_ms) {
         return GROUP_NEVER_MS;
     }
@@ -159,13 +159,13 @@ static enum baton_err give_consent(
     struct group_event event = controller_event(c, GROUP_EV_CONSENT);
     enum baton_err err;
 
-    event.u.consent.holder = group_find_node(c->group, question->holder);
+    event.u.consent.owner = group_find_node(c->group, question->owner);
     event.u.consent.epoch = question->epoch;
     event.u.consent.until_ms = event.now_ms + lease_hold_ms(question->hold_ms);
-    if (event.u.consent.holder == GROUP_NOBODY || event.u.consent.holder == c->keeper->self) {
+    if (event.u.consent.owner == GROUP_NOBODY || event.u.consent.owner == c->keeper->self) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not one of the other nodes in this configuration",
-            question->holder);
+            question->owner);
     }
     if (question->hold_ms <= 0 || question->hold_ms > KEEPER_HOLD_MAX) {
         return baton_fail(
@@ -174,7 +174,7 @@ static enum baton_err give_consent(
     }
     err = controller_feed(c, &event, error);
     if (err == BATON_OK) {
-        c->keeper->consent.given_to = event.u.consent.holder;
+        c->keeper->consent.given_to = event.u.consent.owner;
         c->keeper->consent.given_ms = event.now_ms;
     }
     return err;
@@ -202,7 +202,7 @@ static void heard(void *arg, uint64_t request, const struct world_result *result
     controller_log(
         c, WORLD_WARNING, k->self, "failsafe",
         "%s can't reach the store and asks whether this node leaves it the baton: %s%s%s",
-        question->holder, answer.u.peer.yes ? "yes" : "no", answer.u.peer.yes ? "" : ", ",
+        question->owner, answer.u.peer.yes ? "yes" : "no", answer.u.peer.yes ? "" : ", ",
         answer.u.peer.yes ? "" : error.text);
     k->consent.listen = world_start(c->world, &answer, listen_again, c);
 }

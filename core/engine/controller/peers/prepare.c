@@ -115,9 +115,9 @@ void prepare_review(struct controller *c)
 void prepare_read(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct lease_keeper *k = c->keeper;
-    bool other = snapshot->holder >= 0 && snapshot->holder != k->self;
+    bool other = snapshot->owner >= 0 && snapshot->owner != k->self;
 
-    read_request(c, other ? snapshot->member[snapshot->holder] : NULL);
+    read_request(c, other ? snapshot->member[snapshot->owner] : NULL);
     if (k->prepare.step != NULL) {
         read_reply(c, snapshot->member[k->prepare.target]);
     }

@@ -41,7 +41,7 @@ void snapshot_deliver(struct controller *c)
     w->waits = false;
     event.u.store.epoch = w->epoch;
     event.u.store.granted_at = w->granted_at;
-    event.u.store.holder = w->holder;
+    event.u.store.owner = w->owner;
     event.u.store.mine = w->mine;
     event.u.store.passed = w->passed;
     event.u.store.how = w->how;
@@ -60,12 +60,12 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
     bool mine = snapshot->mine && c->keeper->lease.ours;
     /* A store that was restored from a backup can have another grant at the same revision. */
     bool same = w->received && w->revision == snapshot->revision && w->mine == mine &&
-                w->epoch == snapshot->epoch && w->holder == snapshot->holder &&
+                w->epoch == snapshot->epoch && w->owner == snapshot->owner &&
                 w->granted_at == snapshot->granted_at;
 
     w->received = true;
     w->revision = snapshot->revision;
-    w->holder = snapshot->holder;
+    w->owner = snapshot->owner;
     w->mine = mine;
     w->epoch = snapshot->epoch;
     w->granted_at = snapshot->granted_at;

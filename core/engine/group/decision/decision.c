@@ -19,7 +19,7 @@
 #define ASK        DECISION_ASK
 
 /* From row 20 on an order is given only where none is under way and everybody was asked; from row
- * 40 on only where nobody has the group in hand and nothing runs beside the holder. */
+ * 40 on only where nobody has the group in hand and nothing runs beside the owner. */
 #define OWN_ROW                                                                                    \
     (DECISION_UNPROVEN | DECISION_FAILED_STOP | DECISION_STARTING | DECISION_UPKEEP |              \
      DECISION_LEASE_FREE | DECISION_LEASE_UNUSED)
@@ -43,26 +43,26 @@ static const struct decision_row rows[] = {
     { 21, OTHER | FENCEABLE,        KNOWN | OUT,                                    DECISION_FENCE,  DECISION_IN_THE_WAY, "the service may run twice, and Baton can't see or stop one of the servers" },
     { 22, UNSEEN | OTHER,           KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_OTHER_ONE,  "the active node may still serve, so Baton stops the service on the other server" },
     { 24, PART | OTHER,             KNOWN | PAUSED | AWAY | FENCEABLE,              DECISION_STOP,   DECISION_OTHER_ONE,  "the active node is about to serve, so Baton stops the service on the other server" },
-    { 25, PART | OTHER | AWAY,      KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_HOLDER,     "another server is a better choice, so Baton stops the active node" },
+    { 25, PART | OTHER | AWAY,      KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_OWNER,     "another server is a better choice, so Baton stops the active node" },
     { 26, OUT | OTHER,              KNOWN | OTHERS | HIDDEN,                        DECISION_ADOPT,  DECISION_OTHER_ONE,  "only this server runs the service, so Baton adopts it" },
     { 27, OUT | OTHER | OTHERS,     KNOWN,                                          DECISION_TELL,   DECISION_OTHER_ONE,  "several servers run the service; you decide which one stays" },
-    { 28, OUT | OTHER | HIDDEN,     KNOWN | OTHERS,                                 DECISION_TELL,   DECISION_HIDDEN_ONE, "one server runs the service and an unreachable one may too; you must confirm that one out" },
+    { 28, OUT | OTHER | HIDDEN,     KNOWN | OTHERS,                                 DECISION_TELL,   DECISION_HIDDEN_ONE, "one server runs the service and an unreachable one may too; you must confirm that one stopped" },
     { 30, PAUSED,                   KNOWN | OTHER,                                  DECISION_WAIT,   DECISION_NOBODY,     "paused: Baton only watches" },
     { 32, PAUSED | OTHER,           KNOWN | SERVES | OUT,                           DECISION_WAIT,   DECISION_NOBODY,     "paused: somebody is moving the service by hand" },
     { 40, SERVES,                   ALONE | REPAIRABLE | AWAY,                      DECISION_WAIT,   DECISION_NOBODY,     "the service runs, and there is no reason to move it" },
-    { 42, SERVES | REPAIRABLE,      ALONE,                                          DECISION_REPAIR, DECISION_HOLDER,     "the service runs badly; Baton first tries to repair it where it is" },
+    { 42, SERVES | REPAIRABLE,      ALONE,                                          DECISION_REPAIR, DECISION_OWNER,     "the service runs badly; Baton first tries to repair it where it is" },
     { 44, SERVES | AWAY | HIDDEN,   ALONE | REPAIRABLE,                             DECISION_TELL,   DECISION_HIDDEN_ONE, "the service stays: an unreachable server may run it too, so none can take over" },
     { 45, SERVES | ASK,             ALONE | REPAIRABLE | HIDDEN,                    DECISION_TELL,   DECISION_NEXT,       "a failover is due, and waits for your yes" },
-    { 46, SERVES | AWAY,            ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "the service is to move, so Baton stops the active node" },
+    { 46, SERVES | AWAY,            ALONE | REPAIRABLE | HIDDEN | FENCEABLE | ASK,  DECISION_STOP,   DECISION_OWNER,     "the service is to move, so Baton stops the active node" },
     { 48, SERVES | AWAY | FENCEABLE, ALONE | REPAIRABLE | HIDDEN | ASK,             DECISION_FENCE,  DECISION_IN_THE_WAY, "the service runs badly and can't be stopped; a fence lets another server take over" },
     { 50, 0,                        ALONE | SERVES | READY,                         DECISION_WAIT,   DECISION_NOBODY,     "nobody is seen to serve, and each server failed to start recently, can't be reached or is in maintenance" },
     { 52, READY | FENCEABLE,        ALONE | SERVES | ASK,                           DECISION_FENCE,  DECISION_IN_THE_WAY, "a server is unreachable or can't be stopped; a fence lets another one take over" },
     { 53, FENCEABLE | ASK,          ALONE | SERVES,                                 DECISION_TELL,   DECISION_NEXT,       "a fence and a failover are due, and wait for your yes" },
     { 54, READY | HIDDEN,           ALONE | SERVES | FENCEABLE,                     DECISION_TELL,   DECISION_HIDDEN_ONE, "an unreachable server may run the service; it must answer again, or you confirm it stopped" },
-    { 62, UNSEEN | READY,           ALONE | HIDDEN | FENCEABLE,                     DECISION_TELL,   DECISION_HOLDER,     "the active node may still serve; it must answer again, or you confirm it stopped" },
-    { 68, PART | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                    DECISION_REPAIR, DECISION_HOLDER,     "the service is down; Baton first tries to repair it where it is" },
-    { 70, PART | READY,             ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE, DECISION_START,  DECISION_HOLDER,     "the active node does not serve, so Baton starts what is missing there" },
-    { 72, PART | READY | AWAY,      ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK,  DECISION_STOP,   DECISION_HOLDER,     "another server is next; Baton first stops the active node" },
+    { 62, UNSEEN | READY,           ALONE | HIDDEN | FENCEABLE,                     DECISION_TELL,   DECISION_OWNER,     "the active node may still serve; it must answer again, or you confirm it stopped" },
+    { 68, PART | READY | REPAIRABLE, ALONE | HIDDEN | FENCEABLE,                    DECISION_REPAIR, DECISION_OWNER,     "the service is down; Baton first tries to repair it where it is" },
+    { 70, PART | READY,             ALONE | HIDDEN | AWAY | FENCEABLE | REPAIRABLE, DECISION_START,  DECISION_OWNER,     "the active node does not serve, so Baton starts what is missing there" },
+    { 72, PART | READY | AWAY,      ALONE | HIDDEN | FENCEABLE | REPAIRABLE | ASK,  DECISION_STOP,   DECISION_OWNER,     "another server is next; Baton first stops the active node" },
     { 74, ASK,                      ALONE | SERVES | UNSEEN | HIDDEN | FENCEABLE | REPAIRABLE, DECISION_TELL, DECISION_NEXT, "nobody serves, and a failover waits for your yes" },
     { 80, OUT | READY,              ALONE | HIDDEN | ASK,                           DECISION_START,  DECISION_NEXT,       "nobody serves or can be serving, so Baton starts the next server" },
     /* clang-format on */
@@ -107,7 +107,7 @@ static const char *const order_names[DECISION_ORDERS] = {
 
 static const char *const server_names[DECISION_SERVERS] = {
     [DECISION_NOBODY] = "",
-    [DECISION_HOLDER] = "holder",
+    [DECISION_OWNER] = "holder",
     [DECISION_NEXT] = "next",
     [DECISION_OTHER_ONE] = "other",
     [DECISION_HIDDEN_ONE] = "hidden",
@@ -134,7 +134,7 @@ bool decision_possible(unsigned set)
            ((set & AWAY) == 0 || (set & READY) != 0) && ((set & ASK) == 0 || (set & AWAY) != 0) &&
            ((set & REPAIRABLE) == 0 || (set & (SERVES | PART)) != 0) &&
            ((set & FENCEABLE) == 0 || (set & PAUSED) == 0) &&
-           /* Where the holder is out and nobody else may run, nobody is in the way. */
+           /* Where the owner is out and nobody else may run, nobody is in the way. */
            ((set & FENCEABLE) == 0 || (set & OUT) == 0 || (set & (OTHER | HIDDEN)) != 0);
 }
 

@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Each in one sentence: decision_fact_meaning. The holder is the server that was granted the baton
+/* Each in one sentence: decision_fact_meaning. The owner is the server that was granted the baton
  * last. SERVES, PART, OUT and UNSEEN say how it is: exactly one of them is true. */
 enum decision_fact {
     DECISION_BUSY = 1 << 0,
@@ -51,9 +51,9 @@ enum decision_fact {
 enum decision_order {
     DECISION_WAIT = 0,
     DECISION_TELL,  /* wait, and tell a person what is needed */
-    DECISION_ADOPT, /* it is the holder from now on; nothing is touched */
+    DECISION_ADOPT, /* it is the owner from now on; nothing is touched */
     DECISION_STOP,
-    DECISION_START, /* on another server than the holder: the grant comes first */
+    DECISION_START, /* on another server than the owner: the grant comes first */
     DECISION_REPAIR,
     DECISION_FENCE,
     DECISION_RELEASE, /* give the lease back */
@@ -62,7 +62,7 @@ enum decision_order {
 
 enum decision_server {
     DECISION_NOBODY = 0,
-    DECISION_HOLDER,
+    DECISION_OWNER,
     DECISION_NEXT,       /* the best place for the service now */
     DECISION_OTHER_ONE,  /* of DECISION_OTHER, the first */
     DECISION_HIDDEN_ONE, /* of DECISION_HIDDEN, the first */
@@ -94,7 +94,7 @@ bool decision_possible(unsigned facts);
 /* The one row that matches. The facts are possible ones. */
 const struct decision_row *decision_take(unsigned facts);
 
-/* "busy", "start", "the holder". Never NULL. */
+/* "busy", "start", "the owner". Never NULL. */
 const char *decision_fact_name(enum decision_fact fact);
 const char *decision_fact_meaning(enum decision_fact fact);
 const char *decision_order_name(enum decision_order order);

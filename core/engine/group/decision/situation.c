@@ -7,10 +7,10 @@ static bool is_place(const struct situation *now, int i)
     return s->seen && !s->rests && !s->maintenance && !s->lacks;
 }
 
-static bool holder_serves(const struct situation *now)
+static bool owner_serves(const struct situation *now)
 {
-    return now->holder != GROUP_NOBODY && now->server[now->holder].seen &&
-           now->server[now->holder].serves;
+    return now->owner != GROUP_NOBODY && now->server[now->owner].seen &&
+           now->server[now->owner].serves;
 }
 
 static bool is_stuck(const struct situation *now)
@@ -60,15 +60,15 @@ static bool is_wanted_elsewhere(const struct situation *now)
 /* The best place for the service now: the list behind "ready" and "away". */
 static int next_place(const struct situation *now)
 {
-    bool badly = now->holder != GROUP_NOBODY && now->server[now->holder].badly;
+    bool badly = now->owner != GROUP_NOBODY && now->server[now->owner].badly;
     int best;
 
-    if (holder_serves(now)) {
-        bool stays = is_stuck(now) && now->stuck == now->holder && !(now->may_fence && badly);
+    if (owner_serves(now)) {
+        bool stays = is_stuck(now) && now->stuck == now->owner && !(now->may_fence && badly);
 
-        return !stays && is_wanted_elsewhere(now) ? now->target : now->holder;
+        return !stays && is_wanted_elsewhere(now) ? now->target : now->owner;
     }
-    if (is_stuck(now) && !(now->stuck == now->holder && now->may_fence)) {
+    if (is_stuck(now) && !(now->stuck == now->owner && now->may_fence)) {
         return is_place(now, now->stuck) ? now->stuck : GROUP_NOBODY; /* completed where it is */
     }
     best = best_place(now);
@@ -85,8 +85,8 @@ static bool another_could(const struct situation *now, int in_the_way)
     for (int i = 0; i < now->n_servers; i++) {
         bool runs = now->server[i].seen && !now->server[i].clear;
 
-        if (i != in_the_way && (is_place(now, i) || (runs && i != now->holder) ||
-                                (i == now->holder && holder_serves(now)))) {
+        if (i != in_the_way && (is_place(now, i) || (runs && i != now->owner) ||
+                                (i == now->owner && owner_serves(now)))) {
             return true;
         }
     }
@@ -107,21 +107,21 @@ static bool may_fence(const struct situation *now, const struct situation_facts 
     }
     /* Clients are answered. A planned move shoots nobody, nor does a server that is only unseen. */
     return (facts->set & DECISION_OTHER) != 0 ? (facts->set & DECISION_HIDDEN) == 0
-                                              : now->server[now->holder].badly;
+                                              : now->server[now->owner].badly;
 }
 
-static enum decision_fact holder_is(const struct situation *now, int holder)
+static enum decision_fact owner_is(const struct situation *now, int owner)
 {
-    if (holder == GROUP_NOBODY && now->elsewhere) {
+    if (owner == GROUP_NOBODY && now->elsewhere) {
         return DECISION_UNSEEN;
     }
-    if (holder == GROUP_NOBODY || now->server[holder].clear) {
+    if (owner == GROUP_NOBODY || now->server[owner].clear) {
         return DECISION_OUT;
     }
-    if (!now->server[holder].seen) {
+    if (!now->server[owner].seen) {
         return DECISION_UNSEEN;
     }
-    return now->server[holder].serves ? DECISION_SERVES : DECISION_PART;
+    return now->server[owner].serves ? DECISION_SERVES : DECISION_PART;
 }
 
 static void add_fact(struct situation_facts *facts, enum decision_fact fact, bool is_true)
@@ -129,19 +129,19 @@ static void add_fact(struct situation_facts *facts, enum decision_fact fact, boo
     facts->set |= is_true ? (unsigned)fact : 0;
 }
 
-/* Who holds the baton, and who may run the service beside it: of those the first by name. */
-static void find_servers(const struct situation *now, int holder, struct situation_facts *facts)
+/* Who owns the group, and who may run the service beside it: of those the first by name. */
+static void find_servers(const struct situation *now, int owner, struct situation_facts *facts)
 {
-    facts->set = holder_is(now, holder);
+    facts->set = owner_is(now, owner);
     for (int i = 0; i < DECISION_SERVERS; i++) {
         facts->server[i] = GROUP_NOBODY;
     }
-    facts->server[DECISION_HOLDER] = holder;
+    facts->server[DECISION_OWNER] = owner;
     for (int i = 0; i < now->n_servers; i++) {
         bool seen = now->server[i].seen;
         int *first = &facts->server[seen ? DECISION_OTHER_ONE : DECISION_HIDDEN_ONE];
 
-        if (i != holder && !now->server[i].clear) {
+        if (i != owner && !now->server[i].clear) {
             add_fact(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
             add_fact(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
             *first = *first == GROUP_NOBODY || now->server[*first].stop_rests ? i : *first;
@@ -155,29 +155,29 @@ static int in_the_way(const struct situation *now, const struct situation_facts 
         return facts->server[DECISION_HIDDEN_ONE];
     }
     if ((facts->set & DECISION_UNSEEN) != 0) {
-        return facts->server[DECISION_HOLDER];
+        return facts->server[DECISION_OWNER];
     }
     return is_stuck(now) ? now->stuck : GROUP_NOBODY;
 }
 
-/* A reload is no death: few bad answers of a holder don't count yet. But where another server runs,
+/* A reload is no death: few bad answers of an owner don't count yet. But where another server runs,
  * it may have been moved there by hand, and they count at once. So they do for a repair: to restart
  * what is down is to start it. */
 static bool still_serves(const struct situation *now)
 {
     for (int i = 0; i < now->n_servers; i++) {
-        if (i != now->holder && now->server[i].seen && !now->server[i].clear) {
+        if (i != now->owner && now->server[i].seen && !now->server[i].clear) {
             return false;
         }
     }
-    return now->holder != GROUP_NOBODY && now->server[now->holder].wavers && !now->repair;
+    return now->owner != GROUP_NOBODY && now->server[now->owner].wavers && !now->repair;
 }
 
 static void find_facts(const struct situation *now, struct situation_facts *facts)
 {
     int *server = facts->server;
 
-    find_servers(now, now->holder, facts);
+    find_servers(now, now->owner, facts);
     if (now->recorded && (facts->set & DECISION_UNSEEN) != 0 &&
         (facts->set & DECISION_OTHER) != 0) {
         /* Somebody may have moved it by hand: the record gives no right against one that runs. */
@@ -190,7 +190,7 @@ static void find_facts(const struct situation *now, struct situation_facts *fact
     add_fact(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
     add_fact(
         facts, DECISION_AWAY,
-        server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_HOLDER]);
+        server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_OWNER]);
     add_fact(
         facts, DECISION_ASK,
         now->asks && (facts->set & DECISION_AWAY) != 0 && server[DECISION_NEXT] != now->home);
@@ -222,15 +222,14 @@ static unsigned find_node_fact(
         }
     } else if (
         s->seen && s->stopped && !s->clear && !now->paused &&
-        (node != now->holder || (!alone && (facts->set & DECISION_AWAY) != 0))) {
+        (node != now->owner || (!alone && (facts->set & DECISION_AWAY) != 0))) {
         return DECISION_UNPROVEN;
     }
     if (s->upkeep && !decision_acts(row) && !now->paused) {
         return DECISION_UPKEEP;
     }
-    return s->starting && s->seen && node == now->holder && alone && !now->paused
-               ? DECISION_STARTING
-               : 0;
+    return s->starting && s->seen && node == now->owner && alone && !now->paused ? DECISION_STARTING
+                                                                                 : 0;
 }
 
 const struct decision_row *situation_facts(
@@ -241,8 +240,8 @@ const struct decision_row *situation_facts(
     if (still_serves(now)) {
         struct situation lenient = *now;
 
-        lenient.server[now->holder].seen = lenient.server[now->holder].serves = true;
-        lenient.server[now->holder].clear = false;
+        lenient.server[now->owner].seen = lenient.server[now->owner].serves = true;
+        lenient.server[now->owner].clear = false;
         find_facts(&lenient, facts);
     } else {
         find_facts(now, facts);

@@ -2,7 +2,7 @@
  * decisions, and which server each of its orders means.
  *
  * The caller has done all that needs time or memory: how long a server is silent, how often a start
- * there failed, how long a holder is not left again. Here it is put together.
+ * there failed, how long an owner is not left again. Here it is put together.
  *
  * Pure, like decision.h. tests/decisions/situation.py has the same structs.
  */
@@ -33,18 +33,18 @@ struct situation_server {
 struct situation {
     int n_servers; /* in order of priority */
     struct situation_server server[GROUP_NODES_MAX];
-    int holder;     /* was granted the baton last */
-    bool elsewhere; /* somebody may hold the baton who is none of these servers */
-    bool recorded; /* the holder is known from the journal only, and was not seen since the start */
-    bool busy;     /* an order is under way */
-    int ordered;   /* the server that carries out the order */
+    int owner;      /* was granted the baton last */
+    bool elsewhere; /* somebody may own the group who is none of these servers */
+    bool recorded;  /* the owner is known from the journal only, and was not seen since the start */
+    bool busy;      /* an order is under way */
+    int ordered;    /* the server that carries out the order */
     bool unsure, paused;
     bool leaves;    /* an operator or the policy wants the service at `target`, though it serves */
     int target;     /* of the move that is under way or asked for */
     int worked;     /* was the last one to serve well */
     int stuck;      /* was asked to stop a moment ago, and did not */
     bool may_fence; /* the policy has a fence that did not fail a moment ago */
-    bool repair;    /* the policy wants to repair the holder, and has an attempt left */
+    bool repair;    /* the policy wants to repair the owner, and has an attempt left */
     bool asks;      /* only a person takes the service away from `home` */
     int home;       /* served last */
 };

@@ -9,8 +9,8 @@ int admission_best_target(const struct group *g, int except)
 
     for (i = 0; i < g->n_nodes; i++) {
         if (i != except && g->node[i].fit == GROUP_YES) {
-            if (i == g->holder || g->holder == GROUP_NOBODY ||
-                g->owner->admit(g, i, false, NULL) == BATON_OK) {
+            if (i == g->owner || g->owner == GROUP_NOBODY ||
+                g->ownership->admit(g, i, false, NULL) == BATON_OK) {
                 return i;
             }
             declined = declined == GROUP_NOBODY ? i : declined;
@@ -44,9 +44,9 @@ enum baton_err group_admit_move(const struct group *g, bool by_operator, struct 
     if (admit_state(g, by_operator, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (g->intent.kind != GROUP_PLAN_NONE) {
+    if (g->intent.kind != GROUP_MOVE_NONE) {
         return baton_fail(
-            error, BATON_REFUSED, "a %s to %s is under way", group_plan_name(g->intent.kind),
+            error, BATON_REFUSED, "a %s to %s is under way", group_move_name(g->intent.kind),
             group_node_name(g, g->intent.target));
     }
     if (!operation_gives_way(g)) {
@@ -67,7 +67,7 @@ enum baton_err admit_intent(
     struct situation now;
     int node;
 
-    if (g->owner->admit(g, intent.target, intent.by_operator, error) != BATON_OK) {
+    if (g->ownership->admit(g, intent.target, intent.by_operator, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     facts_gather(g, &intent, &now);
@@ -145,46 +145,46 @@ int64_t group_kept_ms(const struct group *group)
 static enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error)
 {
     int64_t until_ms = group_kept_ms(g);
-    bool well = g->holder != GROUP_NOBODY && node_is_well(g, g->holder);
+    bool well = g->owner != GROUP_NOBODY && node_is_well(g, g->owner);
 
     if (!well && until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
         until_ms = g->moved_ms + GROUP_NO_BETTER_MS;
     }
-    if (g->holder == GROUP_NOBODY || !node_is_up(g, g->holder) || g->now_ms >= until_ms ||
+    if (g->owner == GROUP_NOBODY || !node_is_up(g, g->owner) || g->now_ms >= until_ms ||
         (!well &&
-         (g->node[g->holder].proven || !g->node[to].given_up || facts_own(g, to) == GROUP_YES))) {
+         (g->node[g->owner].proven || !g->node[to].given_up || facts_own(g, to) == GROUP_YES))) {
         return BATON_OK;
     }
     return baton_fail(
         error, BATON_REFUSED,
         "after %d unplanned moves within a day the service stays on %s for %lld s more; `baton "
         "failover %s` moves it at once",
-        group_moves(g), g->node[g->holder].name, seconds_until(g, until_ms), g->name);
+        group_moves(g), g->node[g->owner].name, seconds_until(g, until_ms), g->name);
 }
 
 static enum baton_err may_promote(const struct group *g, int node, struct baton_error *error)
 {
-    if (g->holder != GROUP_NOBODY && g->node[g->holder].state == FSM_ACTIVE &&
+    if (g->owner != GROUP_NOBODY && g->node[g->owner].state == FSM_ACTIVE &&
         !group_wanted(g, node, FSM_PROMOTE)) {
         return baton_fail(
             error, BATON_REFUSED, "%s is Active and fit: there is nothing to fail over from",
-            g->node[g->holder].name);
+            g->node[g->owner].name);
     }
     if (override_stays(g)) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s was chosen by force and serves: it stays until it is fit, something else fails "
             "there, or an operator moves it",
-            g->node[g->holder].name);
+            g->node[g->owner].name);
     }
     return BATON_OK;
 }
 
 static enum baton_err may_reclaim(const struct group *g, int node, struct baton_error *error)
 {
-    if (g->holder == GROUP_NOBODY) {
+    if (g->owner == GROUP_NOBODY) {
         return baton_fail(
-            error, BATON_REFUSED, "nobody holds the baton: there is nothing to take back");
+            error, BATON_REFUSED, "nobody owns the group: there is nothing to take back");
     }
     if (g->now_ms < g->rest_until_ms) {
         return baton_fail(
@@ -195,25 +195,25 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
     return alert_may_reclaim(g, node, error);
 }
 
-/* Nobody is fit, and the holder has not served for a while: a server that the policy finds unfit is
- * better than none, if it can be reached and has all that a start needs. A holder whose parts are
+/* Nobody is fit, and the owner has not served for a while: a server that the policy finds unfit is
+ * better than none, if it can be reached and has all that a start needs. An owner whose parts are
  * all up, and whose clients get no answer, is left only for a server that does not have the same
  * trouble. */
 static bool is_last_choice(const struct group *g, int node)
 {
-    const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
+    const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     struct situation now;
     const struct situation_server *there = &now.server[node];
 
-    if (holder == NULL || holder->fit != GROUP_NO ||
-        g->now_ms - holder->fit_since_ms < GROUP_LEAVE_MS ||
-        admission_best_target(g, g->holder) != GROUP_NOBODY) {
+    if (owner == NULL || owner->fit != GROUP_NO ||
+        g->now_ms - owner->fit_since_ms < GROUP_LEAVE_MS ||
+        admission_best_target(g, g->owner) != GROUP_NOBODY) {
         return false;
     }
     facts_gather(g, &g->intent, &now);
     return there->seen && !there->lacks && !there->maintenance &&
-           (!now.server[g->holder].serves ||
-            (facts_own(g, g->holder) == GROUP_NO && facts_own(g, node) != GROUP_NO));
+           (!now.server[g->owner].serves ||
+            (facts_own(g, g->owner) == GROUP_NO && facts_own(g, node) != GROUP_NO));
 }
 
 enum baton_err group_may(
@@ -222,16 +222,16 @@ enum baton_err group_may(
     const struct group_node *n = &group->node[node];
     const struct fsm_row *row;
     struct baton_error refused;
-    enum group_plan_kind kind = event == FSM_PROMOTE ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK;
+    enum group_move_kind kind = event == FSM_PROMOTE ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK;
     unsigned facts = node_facts(group, node) | FSM_IDLE;
     bool last;
 
-    if (group->owner->decides(group, node, error) != BATON_OK ||
+    if (group->ownership->decides(group, node, error) != BATON_OK ||
         group_admit_move(group, false, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (node == group->holder) {
-        return baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
+    if (node == group->owner) {
+        return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
     }
     last = n->fit != GROUP_YES && event == FSM_PROMOTE && is_last_choice(group, node);
     if (n->fit != GROUP_YES && !last) {
@@ -246,7 +246,7 @@ enum baton_err group_may(
          admit_intent(group, (struct group_intent){kind, node, false}, error) != BATON_OK)) {
         return BATON_REFUSED;
     }
-    facts |= (event == FSM_PROMOTE ? FSM_HOLDER_GONE : 0u) | (last ? FSM_FORCED : 0u);
+    facts |= (event == FSM_PROMOTE ? FSM_OWNER_GONE : 0u) | (last ? FSM_FORCED : 0u);
     if (fsm_step(n->state, event, facts, &row, &refused) != BATON_OK) {
         return baton_fail(error, BATON_REFUSED, "%s: %s", n->name, refused.text);
     }
@@ -270,8 +270,8 @@ enum baton_err group_may_remedy(
     if (!group->node[node].managed) {
         return baton_fail(error, BATON_REFUSED, "%s is managed by its own Baton", n->name);
     }
-    if (node != group->holder && !rules->on_any) {
-        return baton_fail(error, BATON_REFUSED, "%s does not hold the baton", n->name);
+    if (node != group->owner && !rules->on_any) {
+        return baton_fail(error, BATON_REFUSED, "%s does not own the group", n->name);
     }
     if (n->maintenance[0] != '\0' || n->stranger) {
         return baton_fail(
@@ -284,10 +284,10 @@ enum baton_err group_may_remedy(
             error, BATON_REFUSED, "%s was tried %d times on %s within %lld s", rules->action.name,
             n->remedy_tries[remedy], n->name, (long long)(rules->within_ms / 1000));
     }
-    if (group->operation.row != NULL && (node != group->holder || operation_is_on(group, node))) {
+    if (group->operation.row != NULL && (node != group->owner || operation_is_on(group, node))) {
         return baton_fail(error, BATON_REFUSED, "another remediation is under way");
     }
-    if (shadow_reported(group, GROUP_PLAN_REMEDY, node, remedy)) {
+    if (shadow_reported(group, GROUP_MOVE_REMEDY, node, remedy)) {
         return baton_fail(
             error, BATON_REFUSED, "in shadow nothing is tried; this was already reported");
     }
@@ -308,7 +308,7 @@ enum baton_err admit_repair(const struct group *g, struct baton_error *error)
     if (row->order != DECISION_REPAIR) {
         return baton_fail(error, BATON_REFUSED, "%s", row->why);
     }
-    if (node == g->holder && !rules->requirement &&
+    if (node == g->owner && !rules->requirement &&
         (facts.set & (DECISION_HIDDEN | DECISION_OTHER)) != 0) {
         return baton_fail(error, BATON_REFUSED, "another node may run the service");
     }

@@ -113,7 +113,7 @@ static struct group_alert stand(struct group *g, const struct group_event *ev, b
         alert.began_ms = since_ms == INT64_MIN ? g->now_ms : since_ms;
         alert.about = alert.node != GROUP_NOBODY           ? alert.node
                       : is_stale(g, alert.began_ms, false) ? GROUP_NOBODY
-                                                           : g->holder;
+                                                           : g->owner;
     }
     SET_TEXT(alert.name, ev->u.alert.name);
     SET_TEXT(alert.by, ev->u.alert.by);
@@ -198,24 +198,24 @@ enum group_answer group_alert_noted(const char *name, bool *all)
 
 void alert_drop(struct group *g)
 {
-    g->alerts.wants = GROUP_PLAN_NONE;
+    g->alerts.wants = GROUP_MOVE_NONE;
 }
 
 bool group_wanted(const struct group *group, int node, enum fsm_event event)
 {
     const struct group_alerts *a = &group->alerts;
 
-    if (a->wants == GROUP_PLAN_NONE || group->now_ms >= a->wants_until_ms ||
-        group->holder == GROUP_NOBODY || node == group->holder ||
+    if (a->wants == GROUP_MOVE_NONE || group->now_ms >= a->wants_until_ms ||
+        group->owner == GROUP_NOBODY || node == group->owner ||
         group_alert_of(group, node) != NULL) {
         return false;
     }
     if (event == FSM_PROMOTE) {
-        return a->wants == GROUP_PLAN_FAILOVER && a->wants_node == group->holder;
+        return a->wants == GROUP_MOVE_FAILOVER && a->wants_node == group->owner;
     }
-    return a->wants == GROUP_PLAN_FAILBACK &&
+    return a->wants == GROUP_MOVE_FAILBACK &&
            (a->wants_node == GROUP_NOBODY || a->wants_node == node) &&
-           group->node[node].priority < group->node[group->holder].priority;
+           group->node[node].priority < group->node[group->owner].priority;
 }
 
 /* Where alarms can take the baton away, it is not given back to a node of which one still stands.
@@ -244,7 +244,7 @@ __attribute__((format(printf, 3, 4))) static void alert_answer(
 }
 
 static void want(
-    struct group *g, struct group_alert_answer *to, enum group_plan_kind kind, int node)
+    struct group *g, struct group_alert_answer *to, enum group_move_kind kind, int node)
 {
     struct baton_error error = {BATON_OK, ""};
 
@@ -255,42 +255,42 @@ static void want(
         alert_answer(
             to, GROUP_ALERT_REFUSED, "the group is on hold (%s): %.180s", group_hold_name(g->hold),
             g->hold_why);
-    } else if (g->owner->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
+    } else if (g->ownership->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
         alert_answer(to, GROUP_ALERT_NOTHING, "%.150s: send alarms to all Batons", error.text);
     } else {
         g->alerts.wants = kind;
         g->alerts.wants_node = node;
         g->alerts.wants_until_ms = g->now_ms + GROUP_WANTED_MS;
         SET_TEXT(g->alerts.why, g->alerts.said);
-        alert_answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_plan_name(kind));
+        alert_answer(to, GROUP_ALERT_WANTED, "a %s is wanted", group_move_name(kind));
     }
 }
 
 static void down(
     struct group *g, const struct group_alert *alert, bool repeated, struct group_alert_answer *to)
 {
-    const char *holder = group_node_name(g, g->holder);
+    const char *owner = group_node_name(g, g->owner);
 
     if (!g->rules.alert_failover) {
         alert_answer(to, GROUP_ALERT_NOTED, "the policy does not let alarms move the service");
-    } else if (g->holder == GROUP_NOBODY) {
+    } else if (g->owner == GROUP_NOBODY) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move away");
-    } else if (alert->node != GROUP_NOBODY && alert->node != g->holder) {
+            to, GROUP_ALERT_NOTHING, "nobody owns the group: there is nothing to move away");
+    } else if (alert->node != GROUP_NOBODY && alert->node != g->owner) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "%s holds the baton: there is nothing to move away from %s",
-            holder, group_node_name(g, alert->node));
-    } else if (g->intent.kind == GROUP_PLAN_FAILOVER && g->intent.target != g->holder) {
-        alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", holder);
+            to, GROUP_ALERT_NOTHING, "%s owns the group: there is nothing to move away from %s",
+            owner, group_node_name(g, alert->node));
+    } else if (g->intent.kind == GROUP_MOVE_FAILOVER && g->intent.target != g->owner) {
+        alert_answer(to, GROUP_ALERT_NOTHING, "a failover away from %s is under way", owner);
     } else if (is_stale(g, alert->began_ms, alert->node != GROUP_NOBODY)) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "it is about the time before the last move, to %s", holder);
+            to, GROUP_ALERT_NOTHING, "it is about the time before the last move, to %s", owner);
     } else if (alert->node == GROUP_NOBODY && repeated) {
         alert_answer(
             to, GROUP_ALERT_NOTHING,
             "it is a repeat: an alarm that names no server counts once, until the all-clear");
     } else {
-        want(g, to, GROUP_PLAN_FAILOVER, g->holder);
+        want(g, to, GROUP_MOVE_FAILOVER, g->owner);
     }
 }
 
@@ -300,20 +300,20 @@ static void all_clear(struct group *g, const struct group_event *ev, struct grou
     const struct group_alert *stands = node != GROUP_NOBODY ? group_alert_of(g, node) : NULL;
     bool old = ev->u.alert.since_ms != INT64_MIN && is_stale(g, ev->u.alert.since_ms, true);
 
-    if (g->alerts.wants == GROUP_PLAN_FAILOVER && group_alert_of(g, g->alerts.wants_node) == NULL) {
+    if (g->alerts.wants == GROUP_MOVE_FAILOVER && group_alert_of(g, g->alerts.wants_node) == NULL) {
         alert_drop(g);
     }
     if (!g->rules.alert_failback) {
         alert_answer(
             to, GROUP_ALERT_NOTED, "the policy does not let an all-clear move the service");
-    } else if (g->holder == GROUP_NOBODY) {
+    } else if (g->owner == GROUP_NOBODY) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move back");
-    } else if (g->node[about].priority >= g->node[g->holder].priority) {
+            to, GROUP_ALERT_NOTHING, "nobody owns the group: there is nothing to move back");
+    } else if (g->node[about].priority >= g->node[g->owner].priority) {
         alert_answer(
-            to, GROUP_ALERT_NOTHING, "%s holds the baton, and %s is %spreferred over it",
-            group_node_name(g, g->holder), about == g->holder ? "none" : g->node[about].name,
-            about == g->holder ? "" : "not ");
+            to, GROUP_ALERT_NOTHING, "%s owns the group, and %s is %spreferred over it",
+            group_node_name(g, g->owner), about == g->owner ? "none" : g->node[about].name,
+            about == g->owner ? "" : "not ");
     } else if (stands != NULL) {
         alert_answer(
             to, GROUP_ALERT_NOTHING, "another alarm of %s is still open: %.*s", g->node[about].name,
@@ -321,9 +321,9 @@ static void all_clear(struct group *g, const struct group_event *ev, struct grou
     } else if (old) {
         alert_answer(
             to, GROUP_ALERT_NOTHING, "it is about the time before the last move, to %s",
-            group_node_name(g, g->holder));
+            group_node_name(g, g->owner));
     } else {
-        want(g, to, GROUP_PLAN_FAILBACK, node);
+        want(g, to, GROUP_MOVE_FAILBACK, node);
     }
 }
 
@@ -380,13 +380,13 @@ void alert_take(struct group *g, struct group_effects *fx, const struct group_ev
 
 void alert_moved(struct group *g)
 {
-    if (g->holder == GROUP_NOBODY || g->holder == g->moved_to) {
+    if (g->owner == GROUP_NOBODY || g->owner == g->moved_to) {
         return;
     }
     if (g->moved_to != GROUP_NOBODY) { /* else it had it before we looked */
         g->moved_ms = g->now_ms;
     }
-    g->moved_to = g->holder;
+    g->moved_to = g->owner;
     alert_drop(g);
 }
 
@@ -394,11 +394,11 @@ void alert_review(struct group *g, struct group_effects *fx)
 {
     char text[GROUP_TEXT_MAX];
 
-    if (g->alerts.wants == GROUP_PLAN_NONE || g->now_ms < g->alerts.wants_until_ms) {
+    if (g->alerts.wants == GROUP_MOVE_NONE || g->now_ms < g->alerts.wants_until_ms) {
         return;
     }
     FORMAT_TEXT(
-        text, "the alarm led to no %s within %d min: %.200s", group_plan_name(g->alerts.wants),
+        text, "the alarm led to no %s within %d min: %.200s", group_move_name(g->alerts.wants),
         (int)(GROUP_WANTED_MS / 60000), g->alerts.why);
     alert_drop(g);
     effects_note(g, fx, GROUP_NOBODY, "alert-over", text);
@@ -407,5 +407,5 @@ void alert_review(struct group *g, struct group_effects *fx)
 
 int64_t alert_wake_ms(const struct group *g)
 {
-    return g->alerts.wants != GROUP_PLAN_NONE ? g->alerts.wants_until_ms : GROUP_NEVER_MS;
+    return g->alerts.wants != GROUP_MOVE_NONE ? g->alerts.wants_until_ms : GROUP_NEVER_MS;
 }

@@ -18,15 +18,15 @@ enum baton_err commands_propose(
         err = baton_fail(error, BATON_REFUSED, "%s", g->hold_why);
     }
     if (err != BATON_OK) {
-        if (promote && !g->paused && g->holder != GROUP_NOBODY && g->node[node].fit == GROUP_YES) {
+        if (promote && !g->paused && g->owner != GROUP_NOBODY && g->node[node].fit == GROUP_YES) {
             /* The table tells a person, or has it fenced, when it is silent for long enough. */
-            g->node[g->holder].abandoned = !facts_seen(g, g->holder);
+            g->node[g->owner].abandoned = !facts_seen(g, g->owner);
         }
         return err;
     }
     intent_set(
         g, fx,
-        (struct group_intent){promote ? GROUP_PLAN_FAILOVER : GROUP_PLAN_FAILBACK, node, false},
+        (struct group_intent){promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK, node, false},
         ev->u.propose.why);
     if (g->alerts.wants == g->intent.kind) {
         alert_drop(g);
@@ -53,11 +53,11 @@ static enum baton_err move_to(
     struct baton_error *error)
 {
     const struct group_node *n = &g->node[node];
-    const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
-    enum group_plan_kind kind = GROUP_PLAN_FAILOVER;
+    const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
+    enum group_move_kind kind = GROUP_MOVE_FAILOVER;
 
-    if (node == g->holder) {
-        return baton_fail(error, BATON_REFUSED, "%s holds the baton already", n->name);
+    if (node == g->owner) {
+        return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
     }
     if (n->maintenance[0] != '\0') {
         return baton_fail(
@@ -76,8 +76,8 @@ static enum baton_err move_to(
                                      : "not seen standing by",
             n->fit == GROUP_YES ? n->serving_why : n->fit_why);
     }
-    if (holder != NULL && holder->serving == GROUP_YES && holder->state == FSM_ACTIVE) {
-        kind = back && n->state == FSM_STANDBY ? GROUP_PLAN_FAILBACK : GROUP_PLAN_MOVE;
+    if (owner != NULL && owner->serving == GROUP_YES && owner->state == FSM_ACTIVE) {
+        kind = back && n->state == FSM_STANDBY ? GROUP_MOVE_FAILBACK : GROUP_MOVE_MANUAL;
     }
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].stop_fails = 0;
@@ -95,7 +95,7 @@ static enum baton_err move_to(
 static enum baton_err nobody_fit(const struct group *g, struct baton_error *error)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->holder && g->node[i].fit == GROUP_UNSURE) {
+        if (i != g->owner && g->node[i].fit == GROUP_UNSURE) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "no node is fit to take over; whether %s is fit is not known yet: %s",
@@ -112,16 +112,16 @@ static enum baton_err command_move(
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
     int node = ev->u.operator.node;
-    bool interrupts = operation_is_on(g, g->holder) && step_starts_resource(g) &&
-                      node != g->holder && g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
+    bool interrupts = operation_is_on(g, g->owner) && step_starts_resource(g) && node != g->owner &&
+                      g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
     enum baton_err err =
         interrupts ? admit_state(g, true, error) : group_admit_move(g, true, error);
 
     if (err == BATON_OK) {
-        if (node == GROUP_NOBODY && g->holder == GROUP_NOBODY) {
-            node = admission_best_target(g, g->holder);
+        if (node == GROUP_NOBODY && g->owner == GROUP_NOBODY) {
+            node = admission_best_target(g, g->owner);
         }
-        err = g->owner->decides(g, node, error);
+        err = g->ownership->decides(g, node, error);
     }
     if (g->shadow) {
         return baton_fail(
@@ -132,26 +132,26 @@ static enum baton_err command_move(
     if (err != BATON_OK) {
         return err;
     }
-    if (back && g->holder == GROUP_NOBODY) {
+    if (back && g->owner == GROUP_NOBODY) {
         return baton_fail(
-            error, BATON_REFUSED, "nobody holds the baton: `baton failover %s` starts it", g->name);
+            error, BATON_REFUSED, "nobody owns the group: `baton failover %s` starts it", g->name);
     }
     if (node == GROUP_NOBODY) {
-        node = admission_best_target(g, back ? GROUP_NOBODY : g->holder);
+        node = admission_best_target(g, back ? GROUP_NOBODY : g->owner);
     }
     if (node == GROUP_NOBODY) {
         return nobody_fit(g, error);
     }
-    if (back && node == g->holder) {
+    if (back && node == g->owner) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is the preferred fit node and holds the baton already",
+            error, BATON_REFUSED, "%s is the preferred fit node and owns the group already",
             g->node[node].name);
     }
-    if (back && g->node[node].priority > g->node[g->holder].priority) {
+    if (back && g->node[node].priority > g->node[g->owner].priority) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s is not preferred over %s: `baton failover %s --to %s` moves it", g->node[node].name,
-            g->node[g->holder].name, g->name, g->node[node].name);
+            g->node[g->owner].name, g->name, g->node[node].name);
     }
     return move_to(g, fx, node, back, ev->u.operator.force, why, error);
 }
@@ -185,7 +185,7 @@ static enum baton_err command_resume(
     if (g->hold == GROUP_HOLD_JOURNAL) {
         return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->hold_why);
     }
-    if (g->owner->resume(g, fx, error) != BATON_OK) {
+    if (g->ownership->resume(g, fx, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (was_paused) {
@@ -208,7 +208,7 @@ static enum baton_err command_resume(
     return BATON_OK;
 }
 
-static enum baton_err command_confirm_out(
+static enum baton_err command_confirm_stopped(
     struct group *g, struct group_effects *fx, int node, const char *why, struct baton_error *error)
 {
     struct group_node *n;
@@ -245,13 +245,13 @@ static enum baton_err command_confirm_out(
     n->has_token = n->stranger = false;
     effects_note(g, fx, node, GROUP_NOTE_OUT, why);
     effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
-    if (g->holder == node) {
-        g->owner->release(g, fx, why);
+    if (g->owner == node) {
+        g->ownership->release(g, fx, why);
     }
     return BATON_OK;
 }
 
-/* The holder's begins when another server serves; if none does, not at all. */
+/* The owner's begins when another server serves; if none does, not at all. */
 static enum baton_err command_maintenance(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
     struct baton_error *error)
@@ -272,7 +272,7 @@ static enum baton_err command_maintenance(
         return maintenance_end(g, fx, node, why, error);
     }
     err = maintenance_admit(g, node, ev->u.operator.until_wall_ms, error);
-    if (err == BATON_OK && node == g->holder && g->node[node].maintenance[0] == '\0') {
+    if (err == BATON_OK && node == g->owner && g->node[node].maintenance[0] == '\0') {
         move.u.operator.command = GROUP_CMD_FAILOVER;
         move.u.operator.node = GROUP_NOBODY;
         err = command_move(g, fx, &move, why, error);
@@ -294,7 +294,7 @@ enum baton_err commands_operator(
         why, "%s by %s%s%s", group_command_name(ev->u.operator.command), ev->u.operator.by,
         reason != NULL ? ": " : "", reason != NULL ? reason : "");
     if (reason == NULL &&
-        (ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_OUT)) {
+        (ev->u.operator.force || ev->u.operator.command == GROUP_CMD_CONFIRM_STOPPED)) {
         return baton_fail(
             error, BATON_INVALID,
             "this is risky: say with --reason why you accept it (it goes into the history)");
@@ -313,8 +313,8 @@ enum baton_err commands_operator(
         return command_pause(g, fx, why, error);
     case GROUP_CMD_RESUME:
         return command_resume(g, fx, why, error);
-    case GROUP_CMD_CONFIRM_OUT:
-        return command_confirm_out(g, fx, ev->u.operator.node, why, error);
+    case GROUP_CMD_CONFIRM_STOPPED:
+        return command_confirm_stopped(g, fx, ev->u.operator.node, why, error);
     case GROUP_CMD_MAINTENANCE:
     case GROUP_CMD_MAINTAINED:
         return command_maintenance(g, fx, ev, why, error);

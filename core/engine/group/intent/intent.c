@@ -11,7 +11,7 @@ bool intent_is_planned(const struct group *g)
 
 bool intent_involves(const struct group *g, int node)
 {
-    return g->intent.kind != GROUP_PLAN_NONE && (node == g->intent.target || node == g->holder);
+    return g->intent.kind != GROUP_MOVE_NONE && (node == g->intent.target || node == g->owner);
 }
 
 /* Takes the target to FailingOver or FailingBack. Whether it may was checked at the admission. */
@@ -19,17 +19,17 @@ static void enter_state(struct group *g, struct group_effects *fx, const char *w
 {
     int target = g->intent.target;
     const struct group_node *n = &g->node[target];
-    bool back = g->intent.kind == GROUP_PLAN_FAILBACK;
+    bool back = g->intent.kind == GROUP_MOVE_FAILBACK;
 
     if (!n->managed || g->shadow) {
         return;
     }
-    if (n->state == FSM_UNKNOWN && target == g->holder) {
+    if (n->state == FSM_UNKNOWN && target == g->owner) {
         node_transit(g, fx, target, FSM_RESUMED, back ? FSM_PLANNED_BACK : 0, why);
     } else {
         node_transit(
             g, fx, target, back && n->state == FSM_STANDBY ? FSM_RECLAIM : FSM_PROMOTE,
-            FSM_IDLE | FSM_HOLDER_GONE | FSM_PREFERRED | FSM_REACHABLE | FSM_FORCED, why);
+            FSM_IDLE | FSM_OWNER_GONE | FSM_PREFERRED | FSM_REACHABLE | FSM_FORCED, why);
     }
 }
 
@@ -45,9 +45,9 @@ void intent_set(
 
 void intent_load(struct group *g, const struct group_open_move *open)
 {
-    if (group_is_handover((enum group_plan_kind)open->kind) && open->target != GROUP_NOBODY &&
+    if (group_is_handover((enum group_move_kind)open->kind) && open->target != GROUP_NOBODY &&
         !g->shadow) {
-        g->intent = (struct group_intent){(enum group_plan_kind)open->kind, open->target,
+        g->intent = (struct group_intent){(enum group_move_kind)open->kind, open->target,
                                           open->by_operator};
         g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
         move_init(g, g->intent.kind, open->target, RESUMED);
@@ -58,11 +58,11 @@ void intent_load(struct group *g, const struct group_open_move *open)
 /* The reason of the policy may be over. It proposes the move again if it is not. */
 void intent_resume(struct group *g, struct group_effects *fx)
 {
-    if (g->intent.kind == GROUP_PLAN_NONE) {
+    if (g->intent.kind == GROUP_MOVE_NONE) {
         return;
     }
-    if (!g->intent.by_operator && g->holder != GROUP_NOBODY && g->holder != g->intent.target &&
-        node_is_up(g, g->holder)) {
+    if (!g->intent.by_operator && g->owner != GROUP_NOBODY && g->owner != g->intent.target &&
+        node_is_up(g, g->owner)) {
         intent_end(g, fx, false, RESUMED ", before anything was stopped");
     } else {
         node_follow(g, fx, g->intent.target);
@@ -72,7 +72,7 @@ void intent_resume(struct group *g, struct group_effects *fx)
 
 void intent_end(struct group *g, struct group_effects *fx, bool fulfilled, const char *why)
 {
-    if (g->intent.kind == GROUP_PLAN_NONE) {
+    if (g->intent.kind == GROUP_MOVE_NONE) {
         return;
     }
     if (!fulfilled && intent_is_planned(g) && !g->shadow) {
@@ -80,9 +80,9 @@ void intent_end(struct group *g, struct group_effects *fx, bool fulfilled, const
     }
     g->intent = (struct group_intent){0};
     move_end(g, fx, fulfilled, why);
-    if (g->holder != GROUP_NOBODY) {
-        g->node[g->holder].abandoned = !facts_seen(g, g->holder);
-        node_judge(g, g->holder);
+    if (g->owner != GROUP_NOBODY) {
+        g->node[g->owner].abandoned = !facts_seen(g, g->owner);
+        node_judge(g, g->owner);
     }
 }
 
@@ -91,8 +91,8 @@ static void format_obstacle(
 {
     int target = g->intent.target;
 
-    if (g->holder != GROUP_NOBODY && facts_stuck(g, g->holder)) {
-        text_copy(why, GROUP_TEXT_MAX, g->node[g->holder].stop_error);
+    if (g->owner != GROUP_NOBODY && facts_stuck(g, g->owner)) {
+        text_copy(why, GROUP_TEXT_MAX, g->node[g->owner].stop_error);
     } else if (row->order == DECISION_TELL) {
         effects_text(
             why, GROUP_TEXT_MAX, "%s is not confirmed stopped: %s", g->node[node].name,
@@ -117,13 +117,13 @@ void intent_review(
     int target = g->intent.target, node = facts->server[row->server];
     char why[GROUP_TEXT_MAX];
 
-    if (g->intent.kind == GROUP_PLAN_NONE || row->needs == DECISION_UNSURE ||
+    if (g->intent.kind == GROUP_MOVE_NONE || row->needs == DECISION_UNSURE ||
         row->needs == DECISION_STARTING) {
         return;
     }
-    if (g->holder == target && (!g->node[target].managed || node_is_up(g, target))) {
+    if (g->owner == target && (!g->node[target].managed || node_is_up(g, target))) {
         intent_end(g, fx, true, row->why);
-    } else if (g->holder == target && g->node[target].failing_ms != 0) {
+    } else if (g->owner == target && g->node[target].failing_ms != 0) {
         intent_end(g, fx, false, g->node[target].serving_why);
     } else if (
         !decision_acts(row) || facts->server[DECISION_NEXT] != target ||

@@ -1,5 +1,5 @@
 /* Somebody works on a server: it is no target, nothing is started or repaired there, and all else
- * goes on. What would serve there beside the holder is stopped as ever.
+ * goes on. What would serve there beside the owner is stopped as ever.
  *
  * A maintenance ends by a command or at the time that was given. That time is one of the wall
  * clock, because the operator named it so, and because another batond may have to keep it. */
@@ -17,12 +17,12 @@ static bool is_asked_for(const struct group_node *n)
     return n->maintenance[0] != '\0' || n->leaving[0] != '\0';
 }
 
-/* Among peers the hooks run once: on the server itself, or on the holder while that server is
+/* Among peers the hooks run once: on the server itself, or on the owner while that server is
  * switched off. */
 static bool is_ours_to_tell(const struct group *g, int node)
 {
     return g->node[node].managed ||
-           (g->holder != GROUP_NOBODY && g->node[g->holder].managed && !g->node[node].alive);
+           (g->owner != GROUP_NOBODY && g->node[g->owner].managed && !g->node[node].alive);
 }
 
 /* ---- Begin and end ---- */
@@ -105,7 +105,7 @@ void maintenance_ask(
     }
     if (n->maintenance[0] != '\0') {
         tell_maintenance(g, fx, node, why);
-    } else if (node != g->holder) {
+    } else if (node != g->owner) {
         maintenance_begin(g, fx, node, why);
     } else { /* It is recorded now, so that no restart during the move forgets it. */
         SET_TEXT(n->leaving, why);
@@ -117,19 +117,19 @@ void maintenance_ask(
 void maintenance_review(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
-    const struct group_node *holder = g->holder == GROUP_NOBODY ? NULL : &g->node[g->holder];
+    const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     char why[GROUP_TEXT_MAX];
 
-    if (n->leaving[0] == '\0' || holder == NULL || g->intent.kind != GROUP_PLAN_NONE ||
+    if (n->leaving[0] == '\0' || owner == NULL || g->intent.kind != GROUP_MOVE_NONE ||
         g->phase == GROUP_SETTLING) {
         return;
     }
-    if (holder == n) {
+    if (owner == n) {
         FORMAT_TEXT(
             why, "the maintenance of %s has not begun: no other server could take over", n->name);
         record_end(g, fx, node, why);
         effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
-    } else if (holder->state == FSM_ACTIVE && holder->serving == GROUP_YES) {
+    } else if (owner->state == FSM_ACTIVE && owner->serving == GROUP_YES) {
         maintenance_begin(g, fx, node, n->leaving);
     }
 }

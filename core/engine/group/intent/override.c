@@ -34,8 +34,8 @@ void override_take(struct group *g, struct group_effects *fx, int node)
 /* As it was before a restart. What fails from its first answer on had failed there already. */
 void override_recall(struct group *g, const struct group_memory *memory)
 {
-    if (memory->forced && memory->forced_node == memory->holder) {
-        g->forced = memory->holder;
+    if (memory->forced && memory->forced_node == memory->owner) {
+        g->forced = memory->owner;
         g->forced_unasked = UINT32_MAX;
     }
 }
@@ -70,11 +70,11 @@ void override_keep(struct group *g, const struct group_rules *rules)
 
 bool override_stays(const struct group *g)
 {
-    return g->holder != GROUP_NOBODY && g->forced == g->holder && node_is_up(g, g->holder) &&
-           (failed_probes(g, g->holder) & ~g->forced_failed) == 0;
+    return g->owner != GROUP_NOBODY && g->forced == g->owner && node_is_up(g, g->owner) &&
+           (failed_probes(g, g->owner) & ~g->forced_failed) == 0;
 }
 
-/* It is over when it is fit, or when another one holds the baton. */
+/* It is over when it is fit, or when another one owns the group. */
 void override_review(struct group *g, struct group_effects *fx)
 {
     int node = g->forced;
@@ -83,13 +83,13 @@ void override_review(struct group *g, struct group_effects *fx)
         return;
     }
     learn(g);
-    if (g->intent.kind == GROUP_PLAN_NONE && g->phase == GROUP_RUNNING &&
-        (g->holder != node || g->node[node].fit == GROUP_YES)) {
+    if (g->intent.kind == GROUP_MOVE_NONE && g->phase == GROUP_RUNNING &&
+        (g->owner != node || g->node[node].fit == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
         effects_note(
             g, fx, node, GROUP_NOTE_FREE,
-            g->holder == node
+            g->owner == node
                 ? "it is fit, so the service is no longer forced to stay there"
-                : "it does not hold the baton, so the service is no longer forced to stay there");
+                : "it does not own the group, so the service is no longer forced to stay there");
     }
 }

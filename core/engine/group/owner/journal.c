@@ -53,12 +53,12 @@ static bool is_journal_settled(const struct group *g, struct group_effects *fx)
         }
         answered = answered && (n->serving != GROUP_UNSURE || age_ms >= time_to_answer_ms(g));
         judged = judged && (n->serving == GROUP_UNSURE || n->verdict != GROUP_UNSURE ||
-                            (i == g->holder && !facts_lacks(g, i)));
+                            (i == g->owner && !facts_lacks(g, i)));
         serves = serves ||
-                 (node_is_up(g, i) && (g->intent.kind == GROUP_PLAN_NONE || g->intent.target == i));
+                 (node_is_up(g, i) && (g->intent.kind == GROUP_MOVE_NONE || g->intent.target == i));
     }
     if (serves) {
-        return answered || (g->holder != GROUP_NOBODY && node_is_up(g, g->holder));
+        return answered || (g->owner != GROUP_NOBODY && node_is_up(g, g->owner));
     }
     return answered && (judged || age_ms >= 2 * g->rules.settle_ms) && are_statuses_fresh(g, fx);
 }
@@ -78,16 +78,16 @@ static int64_t journal_wake_ms(const struct group *g)
 static void describe_journal(
     const struct group *g, const struct group_intent *intent, struct situation *now)
 {
-    bool owned = g->holder != GROUP_NOBODY;
+    bool owned = g->owner != GROUP_NOBODY;
 
     (void)intent;
-    now->recorded = owned && !g->node[g->holder].met;
+    now->recorded = owned && !g->node[g->owner].met;
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
         now->unsure = now->unsure || (n->serving != GROUP_UNSURE && fencing_token_pending(g, i)) ||
                       (g->paused && owned && n->serving == GROUP_YES &&
-                       g->node[g->holder].serving_seen_ms < n->serving_since_ms);
+                       g->node[g->owner].serving_seen_ms < n->serving_since_ms);
     }
 }
 
@@ -118,23 +118,23 @@ static enum baton_err admit_by_token(
 /* The first start waits until the journal has its own record, and so this one too. */
 static bool record_grant(struct group *g, struct group_effects *fx)
 {
-    bool moves = g->intent.kind != GROUP_PLAN_NONE;
+    bool moves = g->intent.kind != GROUP_MOVE_NONE;
     const char *why = moves ? g->move.why : g->operation.row->why;
     struct group_record *record;
-    int from = g->holder;
+    int from = g->owner;
 
-    g->holder = g->operation.node;
+    g->owner = g->operation.node;
     g->epoch++;
     g->was_owned = true;
     g->token = g->own_token;
     record = effects_record(g, fx, GROUP_REC_GRANT, why);
-    record->node = g->holder;
+    record->node = g->owner;
     record->row = g->operation.row->id;
-    record->plan_id = moves ? g->move.id : 0;
-    record->plan_kind = (int)(g->intent.by_operator ? GROUP_PLAN_MOVE : g->intent.kind);
+    record->move_id = moves ? g->move.id : 0;
+    record->move_kind = (int)(g->intent.by_operator ? GROUP_MOVE_MANUAL : g->intent.kind);
     fencing_token_sign(g, record);
     g->grant_seq = record->seq;
-    if (record->plan_kind == (int)GROUP_PLAN_FAILOVER) {
+    if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
         hold_count_move(g);
         if (from != GROUP_NOBODY) {
             g->node[from].given_up = true;
@@ -143,7 +143,7 @@ static bool record_grant(struct group *g, struct group_effects *fx)
     node_change_roles(
         g, fx, from, g->shadow ? "something else has moved the service" : "confirmed stopped");
     if (!moves) {
-        node_adopted(g, fx, g->holder, why);
+        node_adopted(g, fx, g->owner, why);
     }
     return true;
 }
@@ -163,10 +163,10 @@ static bool accept_step(
 
 static void record_release(struct group *g, struct group_effects *fx, const char *why)
 {
-    int from = g->holder;
+    int from = g->owner;
 
     effects_record(g, fx, GROUP_REC_RELEASE, why)->node = from;
-    g->holder = GROUP_NOBODY;
+    g->owner = GROUP_NOBODY;
     node_change_roles(g, fx, from, why);
 }
 
@@ -198,7 +198,7 @@ static enum baton_err resume_journal(
     return BATON_OK;
 }
 
-static const struct owner by_journal = {
+static const struct ownership by_journal = {
     .read_event = refuse_event,
     .follow = follow_nothing,
     .is_settled = is_journal_settled,
@@ -222,8 +222,8 @@ void owner_init(struct group *g, const struct group_setup *setup)
         peer_begin(g, setup);
         return;
     }
-    g->owner = &by_journal;
-    g->holder = setup->memory.seq_max > 0 ? setup->memory.holder : GROUP_NOBODY;
+    g->ownership = &by_journal;
+    g->owner = setup->memory.seq_max > 0 ? setup->memory.owner : GROUP_NOBODY;
     g->was_owned = g->epoch > 0;
     g->fencing_tokens = setup->fencing_tokens && !setup->shadow;
     g->own_token = setup->token;

@@ -7,9 +7,9 @@
 void peer_set_owner(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_peers *p = g->peers;
-    int from = g->holder;
+    int from = g->owner;
 
-    g->holder = node;
+    g->owner = node;
     if (node == p->self) {
         p->had_epoch = p->epoch;
     } else if (node != GROUP_NOBODY) {
@@ -26,17 +26,17 @@ void peer_give_up(struct group *g, struct group_effects *fx, const char *why)
 
 /* Records a grant that any peer has made. */
 struct group_record *peer_note_grant(
-    struct group *g, struct group_effects *fx, int64_t epoch, int holder, const char *why)
+    struct group *g, struct group_effects *fx, int64_t epoch, int owner, const char *why)
 {
     struct group_record *record;
 
-    if (g->peers->has_snapshot && g->peers->how == GROUP_PLAN_FAILOVER) {
+    if (g->peers->has_snapshot && g->peers->how == GROUP_MOVE_FAILOVER) {
         hold_count_move(g);
     }
     g->epoch = epoch;
     record = effects_record(g, fx, GROUP_REC_GRANT, why);
-    record->node = holder >= 0 ? holder : GROUP_NOBODY;
-    record->plan_kind = (int)g->peers->how;
+    record->node = owner >= 0 ? owner : GROUP_NOBODY;
+    record->move_kind = (int)g->peers->how;
     return record;
 }
 
@@ -69,7 +69,7 @@ static void step_down(struct group *g)
 {
     struct group_peers *p = g->peers;
 
-    if (g->holder == p->self && p->mine && !p->by_consent && !g->paused &&
+    if (g->owner == p->self && p->mine && !p->by_consent && !g->paused &&
         (!self_of(g)->whole ||
          (self_of(g)->fit == GROUP_NO && facts_own(g, p->self) == GROUP_NO)) &&
         cannot_hand_over(g) && peer_has_successor(g)) {
@@ -92,13 +92,13 @@ static const char *why_lost(const struct group *g)
     if (p->mine && p->epoch == p->lapse_epoch) {
         return "it does not serve, and can't hand over";
     }
-    if (p->has_snapshot && p->holder != p->self && p->holder != GROUP_NOBODY) {
+    if (p->has_snapshot && p->owner != p->self && p->owner != GROUP_NOBODY) {
         return "the store names another holder";
     }
     if (p->lease_ms == 0) {
         return "the lease in the store is gone";
     }
-    return p->has_snapshot && p->holder == GROUP_NOBODY
+    return p->has_snapshot && p->owner == GROUP_NOBODY
                ? "the store says that the baton is free"
                : "the lease in the store is not proven any more";
 }
@@ -110,10 +110,10 @@ static void lose(struct group *g, struct group_effects *fx)
     struct group_node *n = self_of(g);
 
     effects_notice(
-        fx, GROUP_NOTICE_LEASE, p->self, "%s does not hold the baton any more: %s%s", n->name, why,
+        fx, GROUP_NOTICE_LEASE, p->self, "%s does not own the group any more: %s%s", n->name, why,
         group_is_clear(n) ? "" : "; it is stopped");
     peer_give_up(g, fx, why);
-    p->lost = n->rogue_reported = !group_is_clear(n);
+    p->lost = n->instance_reported = !group_is_clear(n);
     n->stop_fails = 0;
     operation_abort(g, fx, why);
 }
@@ -124,24 +124,24 @@ static void let_be(struct group *g, struct group_effects *fx)
     struct group_peers *p = g->peers;
     bool was = p->let_be;
 
-    p->let_be = g->holder != p->self && p->had_epoch == 0 && peer_goes_on(g);
-    n->rogue_reported = n->rogue_reported && p->let_be == was;
-    if (p->let_be && p->refused && g->now_ms < p->retry_ms && !n->rogue_reported) {
+    p->let_be = g->owner != p->self && p->had_epoch == 0 && peer_goes_on(g);
+    n->instance_reported = n->instance_reported && p->let_be == was;
+    if (p->let_be && p->refused && g->now_ms < p->retry_ms && !n->instance_reported) {
         effects_notice(
-            fx, GROUP_NOTICE_ROGUE, p->self,
-            "%s serves without the baton, which it can't take up: %s. It is left alone until "
+            fx, GROUP_NOTICE_UNEXPECTED, p->self,
+            "%s runs an unexpected instance, which it can't take up: %s. It is left alone until "
             "another node has the baton",
             n->name, p->refused_why);
-        n->rogue_reported = true;
+        n->instance_reported = true;
     } else if (
-        g->paused && g->holder != GROUP_NOBODY && n->serving == GROUP_YES && !n->rogue_reported &&
+        g->paused && g->owner != GROUP_NOBODY && n->serving == GROUP_YES && !n->instance_reported &&
         peer_has_no_right(g)) {
         effects_notice(
-            fx, GROUP_NOTICE_ROGUE, p->self,
-            "%s serves without the baton; in a pause only its guardian stops it. To move it by "
+            fx, GROUP_NOTICE_UNEXPECTED, p->self,
+            "%s runs an unexpected instance; in a pause only its guardian stops it. To move it by "
             "hand, confirm first that the active node is stopped",
             n->name);
-        n->rogue_reported = true;
+        n->instance_reported = true;
     }
 }
 
@@ -155,9 +155,9 @@ static void follow_own(struct group *g, struct group_effects *fx)
     bool again = p->epoch <= p->had_epoch, runs = self_of(g)->serving == GROUP_YES;
     bool barred = g->hold == GROUP_HOLD_EPOCH ||
                   ((again || !p->passed) && (g->paused || g->hold == GROUP_HOLD_JOURNAL));
-    enum group_plan_kind kind = again || !group_is_handover(p->how) ? GROUP_PLAN_START : p->how;
+    enum group_move_kind kind = again || !group_is_handover(p->how) ? GROUP_MOVE_START : p->how;
 
-    if (g->holder == p->self || !peer_is_named(g) || !operation_gives_way(g) ||
+    if (g->owner == p->self || !peer_is_named(g) || !operation_gives_way(g) ||
         (!runs && peer_waits_to_begin(g))) {
         return;
     }
@@ -168,7 +168,7 @@ static void follow_own(struct group *g, struct group_effects *fx)
             g, fx, p->self, runs ? "it serves, and the store names it" : "the store names it");
         return;
     }
-    if (kind == GROUP_PLAN_MOVE) {
+    if (kind == GROUP_MOVE_MANUAL) {
         override_take(g, fx, p->self);
     }
     g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
@@ -180,25 +180,25 @@ static void follow_own(struct group *g, struct group_effects *fx)
 /* ---- The others ---- */
 
 /* That is its own Baton's business: here it is only said, once, where it goes on. */
-static void tell_rogues(struct group *g, struct group_effects *fx)
+static void report_peer_instances(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
 
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
-        bool rogue = p->has_snapshot && p->holder != GROUP_NOBODY && i != p->self &&
-                     i != p->holder && n->serving == GROUP_YES && g->node[i].alive &&
+        bool rogue = p->has_snapshot && p->owner != GROUP_NOBODY && i != p->self && i != p->owner &&
+                     n->serving == GROUP_YES && g->node[i].alive &&
                      g->now_ms - n->serving_since_ms >= REPORT_AFTER_MS &&
-                     g->now_ms - p->holder_since_ms >= REPORT_AFTER_MS;
+                     g->now_ms - p->owner_since_ms >= REPORT_AFTER_MS;
 
-        if (rogue && !n->rogue_reported) {
+        if (rogue && !n->instance_reported) {
             effects_notice(
-                fx, GROUP_NOTICE_ROGUE, i,
-                "%s serves without the baton (%s has it): its own Baton should have stopped it",
-                n->name, group_node_name(g, p->holder));
+                fx, GROUP_NOTICE_UNEXPECTED, i,
+                "%s runs an unexpected instance (%s has it): its own Baton should have stopped it",
+                n->name, group_node_name(g, p->owner));
         }
         if (i != p->self) {
-            n->rogue_reported = rogue || (n->rogue_reported && n->serving == GROUP_YES);
+            n->instance_reported = rogue || (n->instance_reported && n->serving == GROUP_YES);
         }
     }
 }
@@ -209,18 +209,17 @@ static void tell_rogues(struct group *g, struct group_effects *fx)
 static void follow_snapshot(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
-    int other =
-        p->has_snapshot && p->holder >= 0 && p->holder != p->self ? p->holder : GROUP_NOBODY;
+    int other = p->has_snapshot && p->owner >= 0 && p->owner != p->self ? p->owner : GROUP_NOBODY;
 
-    if (g->holder != p->self && g->holder != other) {
+    if (g->owner != p->self && g->owner != other) {
         peer_set_owner(g, fx, other, "");
     }
-    if (g->holder == p->self && p->passed_by != GROUP_NOBODY &&
+    if (g->owner == p->self && p->passed_by != GROUP_NOBODY &&
         group_is_clear(&g->node[p->passed_by])) {
         p->passed_by = GROUP_NOBODY;
     }
-    if (p->has_snapshot && p->held_before && (g->holder == p->self || p->holder != p->self)) {
-        if (g->holder != p->self && g->epoch == p->had_epoch) {
+    if (p->has_snapshot && p->held_before && (g->owner == p->self || p->owner != p->self)) {
+        if (g->owner != p->self && g->epoch == p->had_epoch) {
             effects_record(g, fx, GROUP_REC_RELEASE, "the store does not name it")->node = p->self;
         }
         p->held_before = false;
@@ -236,7 +235,7 @@ static void follow_lease(struct group *g, struct group_effects *fx)
     }
     step_down(g);
     peer_weigh(p);
-    if (g->holder == p->self && !peer_may_serve(g) && !gives_away(g)) {
+    if (g->owner == p->self && !peer_may_serve(g) && !gives_away(g)) {
         lose(g, fx);
     }
     follow_snapshot(g, fx);
@@ -249,7 +248,7 @@ static void follow_lease(struct group *g, struct group_effects *fx)
     }
     if (g->hold != GROUP_HOLD_FROZEN) {
         follow_own(g, fx);
-        tell_rogues(g, fx);
+        report_peer_instances(g, fx);
     }
 }
 
@@ -267,11 +266,11 @@ static int64_t peer_wake_ms(const struct group *g)
     for (int i = 0; i < g->n_nodes; i++) {
         at = sooner_ms(g, at, p->declined_until_ms[i]);
     }
-    if (g->holder == p->self || n->belief == GROUP_MAY_RUN) {
+    if (g->owner == p->self || n->belief == GROUP_MAY_RUN) {
         at = sooner_ms(g, at, p->stop_at_ms);
         at = sooner_ms(g, at, p->lease_ms);
     }
-    if (p->has_snapshot && p->holder == GROUP_NOBODY) {
+    if (p->has_snapshot && p->owner == GROUP_NOBODY) {
         at = sooner_ms(g, at, peer_turn_ms(g));
     }
     return at;
@@ -306,7 +305,7 @@ static enum baton_err resume_lease(
     return BATON_OK;
 }
 
-static const struct owner by_lease = {
+static const struct ownership by_lease = {
     .read_event = peer_take,
     .follow = follow_lease,
     .is_settled = is_lease_settled,
@@ -326,21 +325,21 @@ void peer_begin(struct group *g, const struct group_setup *setup)
     const struct group_memory *memory = &setup->memory;
     struct group_peers *p = g->peers = memory_zeroed(1, sizeof *p);
 
-    g->owner = &by_lease;
+    g->ownership = &by_lease;
     g->node[setup->self].managed = true;
     p->self = setup->self;
     p->candidate_ms = setup->candidate_ms;
     p->kill_after_ms = setup->kill_after_ms;
     p->watchdog = setup->watchdog;
-    g->holder = p->holder = p->passed_by = GROUP_NOBODY;
+    g->owner = p->owner = p->passed_by = GROUP_NOBODY;
     p->has_journal = memory->epoch > 0;
-    p->held_before = p->has_journal && memory->holder == setup->self;
+    p->held_before = p->has_journal && memory->owner == setup->self;
     p->had_epoch = p->held_before ? memory->epoch : 0;
     /* A node that owned the group has given no consent that it could have forgotten. */
     p->forgot_ms = p->held_before ? 0 : setup->now_ms + setup->forgot_ms;
     /* The lease was given away, or a request to pass it may still arrive. */
     if (!p->held_before ||
-        (memory->open.kind != GROUP_PLAN_NONE && memory->open.target != setup->self)) {
+        (memory->open.kind != GROUP_MOVE_NONE && memory->open.target != setup->self)) {
         p->given_epoch = memory->epoch;
     }
 }

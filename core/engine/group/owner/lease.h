@@ -28,7 +28,7 @@ void peer_begin(struct group *g, const struct group_setup *setup);
 void peer_set_owner(struct group *g, struct group_effects *fx, int node, const char *why);
 void peer_give_up(struct group *g, struct group_effects *fx, const char *why);
 struct group_record *peer_note_grant(
-    struct group *g, struct group_effects *fx, int64_t epoch, int holder, const char *why);
+    struct group *g, struct group_effects *fx, int64_t epoch, int owner, const char *why);
 
 /* lease_events.c */
 enum baton_err peer_take(

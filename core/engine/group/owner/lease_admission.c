@@ -10,29 +10,29 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
         return baton_fail(
             error, BATON_REFUSED, "the lease store has not answered yet: the holder is not known");
     }
-    if (p->holder == GROUP_STRANGER) {
+    if (p->owner == GROUP_STRANGER) {
         return baton_fail(
             error, BATON_REFUSED,
             "the baton is held by a node that is not in this configuration: its own Baton decides");
     }
-    if (p->holder >= 0 && p->holder != p->self) {
+    if (p->owner >= 0 && p->owner != p->self) {
         return baton_fail(
-            error, BATON_REFUSED, "%s holds the baton: its own Baton decides",
-            g->node[p->holder].name);
+            error, BATON_REFUSED, "%s owns the group: its own Baton decides",
+            g->node[p->owner].name);
     }
-    if (p->holder == p->self && g->holder != p->self) {
+    if (p->owner == p->self && g->owner != p->self) {
         return baton_fail(
             error, BATON_REFUSED,
             "the store names %s as holder, but that node has not taken up the baton yet",
             g->node[p->self].name);
     }
-    if (p->holder == GROUP_NOBODY && p->difference[0] != '\0') {
+    if (p->owner == GROUP_NOBODY && p->difference[0] != '\0') {
         return baton_fail(
             error, BATON_REFUSED, "%s takes no baton: %s", g->node[p->self].name, p->difference);
     }
-    if (p->holder == GROUP_NOBODY && g->holder == GROUP_NOBODY && node != p->self && node >= 0) {
+    if (p->owner == GROUP_NOBODY && g->owner == GROUP_NOBODY && node != p->self && node >= 0) {
         return baton_fail(
-            error, BATON_REFUSED, "nobody holds the baton: %s can only be started by its own Baton",
+            error, BATON_REFUSED, "nobody owns the group: %s can only be started by its own Baton",
             group_node_name(g, node));
     }
     return BATON_OK;
@@ -95,7 +95,7 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
         if (i != p->self && g->node[i].belief == GROUP_MAY_RUN) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s serves, and nobody holds the baton: its own Baton takes it up or stops it",
+                "%s serves, and nobody owns the group: its own Baton takes it up or stops it",
                 g->node[i].name);
         }
         /* It may have found that it serves and lost the store then; it goes on while its lease
@@ -129,13 +129,13 @@ static enum baton_err peer_can_move(const struct group *g, int node, struct bato
             error, BATON_REFUSED, "the lease of %s in the store is not proven: it takes nothing",
             g->node[node].name);
     }
-    if (p->holder == GROUP_NOBODY && may_take(g, error) != BATON_OK) {
+    if (p->owner == GROUP_NOBODY && may_take(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (peer_free_ms(g) > g->now_ms) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s waits %lld s more, because another node may still hold the baton",
+            "%s waits %lld s more, because another node may still own the group",
             g->node[node].name, seconds_until(g, peer_free_ms(g)));
     }
     if (g->now_ms < p->retry_ms) {

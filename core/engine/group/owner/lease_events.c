@@ -36,14 +36,14 @@ static bool is_known_grant(const struct group *g, const struct group_event *ev)
     const struct group_peers *p = g->peers;
 
     return ev->u.store.epoch == g->epoch && p->known_at != 0 &&
-           ev->u.store.granted_at == p->known_at && ev->u.store.holder == p->known_holder;
+           ev->u.store.granted_at == p->known_at && ev->u.store.owner == p->known_owner;
 }
 
 static void take_store(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_peers *p = g->peers;
     int64_t epoch = ev->u.store.epoch;
-    bool mine = ev->u.store.mine && ev->u.store.holder == p->self;
+    bool mine = ev->u.store.mine && ev->u.store.owner == p->self;
 
     if (epoch < g->epoch) {
         hold_begin(
@@ -63,33 +63,33 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     }
     if (g->hold != GROUP_HOLD_EPOCH && ev->u.store.granted_at != 0) {
         p->known_at = ev->u.store.granted_at;
-        p->known_holder = ev->u.store.holder;
+        p->known_owner = ev->u.store.owner;
     }
-    if (epoch > g->epoch && (!p->has_snapshot || ev->u.store.holder == GROUP_NOBODY)) {
+    if (epoch > g->epoch && (!p->has_snapshot || ev->u.store.owner == GROUP_NOBODY)) {
         g->home = GROUP_NOBODY; /* another node has had the baton, unseen */
     }
-    if (!p->has_snapshot || p->holder != ev->u.store.holder) {
-        p->holder_since_ms = g->now_ms;
+    if (!p->has_snapshot || p->owner != ev->u.store.owner) {
+        p->owner_since_ms = g->now_ms;
     }
-    if (ev->u.store.holder == GROUP_NOBODY && (!p->has_snapshot || p->holder != GROUP_NOBODY)) {
+    if (ev->u.store.owner == GROUP_NOBODY && (!p->has_snapshot || p->owner != GROUP_NOBODY)) {
         p->free_since_ms = g->now_ms;
     }
-    if (!p->refused || p->holder != ev->u.store.holder || p->mine != mine || p->epoch != epoch) {
+    if (!p->refused || p->owner != ev->u.store.owner || p->mine != mine || p->epoch != epoch) {
         p->retry_ms = 0; /* what was refused may be taken now; what came of it is known */
     }
-    p->holder = ev->u.store.holder;
+    p->owner = ev->u.store.owner;
     p->mine = mine;
     p->epoch = epoch;
     p->passed = ev->u.store.passed;
     p->how = ev->u.store.how;
     SET_TEXT(p->why, ev->u.store.why != NULL ? ev->u.store.why : "");
     g->was_owned =
-        g->was_owned || p->holder != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
+        g->was_owned || p->owner != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
     if (epoch > g->epoch) {
 
-        peer_note_grant(g, fx, epoch, p->holder, p->why);
+        peer_note_grant(g, fx, epoch, p->owner, p->why);
     }
-    if (p->holder != GROUP_NOBODY && p->holder != p->self) {
+    if (p->owner != GROUP_NOBODY && p->owner != p->self) {
         p->consent_ms = 0;
     }
     if (epoch == 0 && !p->has_snapshot && !p->has_journal) {
@@ -119,7 +119,7 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
 {
     struct group_peers *p = g->peers;
     int64_t until_ms = ev->u.proven.stop_at_ms;
-    bool before = p->by_consent, served = g->holder == p->self && peer_may_serve(g);
+    bool before = p->by_consent, served = g->owner == p->self && peer_may_serve(g);
 
     if (ev->u.proven.by_consent || (!p->proof_known && !p->has_snapshot)) {
         p->consent_ms = until_ms > p->consent_ms ? until_ms : p->consent_ms;
@@ -219,9 +219,9 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
     SET_TEXT(n->verdict_why, m->fit_why);
 }
 
-/* ---- Consent for the holder ---- */
+/* ---- Consent for the owner ---- */
 
-/* The holder is cut off from the store and asks us not to take the baton. What might still come
+/* The owner is cut off from the store and asks us not to take the baton. What might still come
  * of a grant that we asked for must be older than his. */
 static enum baton_err give_consent(
     struct group *g, const struct group_event *ev, struct baton_error *error)
@@ -230,8 +230,8 @@ static enum baton_err give_consent(
     const struct group_node *n = &g->node[p->self];
     int64_t epoch = ev->u.consent.epoch;
 
-    if (g->holder == p->self || p->mine) {
-        return baton_fail(error, BATON_REFUSED, "%s holds the baton itself", n->name);
+    if (g->owner == p->self || p->mine) {
+        return baton_fail(error, BATON_REFUSED, "%s owns the group itself", n->name);
     }
     if (!group_is_clear(n)) {
         return baton_fail(
@@ -246,11 +246,11 @@ static enum baton_err give_consent(
             error, BATON_REFUSED, "%s asked the store for the baton, and does not know the result",
             n->name);
     }
-    if (g->epoch > epoch || (p->has_snapshot && p->holder != GROUP_NOBODY && p->epoch == epoch &&
-                             p->holder != ev->u.consent.holder)) {
+    if (g->epoch > epoch || (p->has_snapshot && p->owner != GROUP_NOBODY && p->epoch == epoch &&
+                             p->owner != ev->u.consent.owner)) {
         return baton_fail(
             error, BATON_REFUSED, "the baton was granted to %s with epoch %lld",
-            p->holder >= 0 ? group_node_name(g, p->holder) : "another node", (long long)g->epoch);
+            p->owner >= 0 ? group_node_name(g, p->owner) : "another node", (long long)g->epoch);
     }
     if (g->recorded_seq < g->seq) {
         return baton_fail(error, BATON_REFUSED, "the journal of %s lags behind", n->name);

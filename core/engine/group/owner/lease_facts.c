@@ -31,7 +31,7 @@ static bool is_free(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return p->has_snapshot && p->holder == GROUP_NOBODY && g->now_ms < p->lease_ms &&
+    return p->has_snapshot && p->owner == GROUP_NOBODY && g->now_ms < p->lease_ms &&
            peer_free_ms(g) <= g->now_ms && p->difference[0] == '\0';
 }
 
@@ -63,20 +63,20 @@ static bool is_coming_in(const struct group *g)
     if (!p->has_snapshot) {
         return may_be_ours || !p->proof_known;
     }
-    if (p->holder == GROUP_NOBODY) {
+    if (p->owner == GROUP_NOBODY) {
         return may_be_ours && p->lease_ms == 0; /* and is taken up as soon as we have a lease */
     }
-    return p->holder == p->self && !p->mine && p->epoch > p->gone_epoch;
+    return p->owner == p->self && !p->mine && p->epoch > p->gone_epoch;
 }
 
 /* It has to stop, whatever else is under way, recorded or in an operator's hand. */
 bool peer_has_no_right(const struct group *g)
 {
-    return g->holder != g->peers->self && !peer_is_named(g) && !peer_may_serve(g) && runs_here(g) &&
+    return g->owner != g->peers->self && !peer_is_named(g) && !peer_may_serve(g) && runs_here(g) &&
            !peer_goes_on(g) && !is_coming_in(g);
 }
 
-/* One failing probe is not enough, unless it is made for the holder alone: if IMAP or the disk's
+/* One failing probe is not enough, unless it is made for the owner alone: if IMAP or the disk's
  * probe fails on every server, SMTP must still get its clients. */
 static bool answers_nobody(const struct group *g)
 {
@@ -86,7 +86,7 @@ static bool answers_nobody(const struct group *g)
         const struct group_probe_rules *probe = &g->rules.probe[i];
         bool fails = probe->own && self_of(g)->health[i].status == GROUP_FAIL;
 
-        if (fails && probe->on == GROUP_ON_HOLDER) {
+        if (fails && probe->on == GROUP_ON_OWNER) {
             return true;
         }
         asked += probe->own;
@@ -95,14 +95,14 @@ static bool answers_nobody(const struct group *g)
     return failed > 0 && failed == asked;
 }
 
-/* A look that times out does not take the clients from a holder that was seen to serve. */
+/* A look that times out does not take the clients from an owner that was seen to serve. */
 bool group_serves_here(const struct group *group, int64_t now_ms)
 {
     const struct group_node *n = self_of(group);
 
-    return group->holder == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
+    return group->owner == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
            n->whole && !answers_nobody(group) &&
-           !(operation_is(group, DECISION_STOP) && group->operation.step.node == group->holder);
+           !(operation_is(group, DECISION_STOP) && group->operation.step.node == group->owner);
 }
 
 /* ---- Whose turn it is ---- */
@@ -181,11 +181,11 @@ static void describe_other(
     bool lacks = s->lacks;
 
     *s = (struct situation_server){.clear = true, .lacks = true, .badly = n->fit != GROUP_YES};
-    if (now->holder == node) {
+    if (now->owner == node) {
         s->clear = false;
         s->seen = true;
         s->serves = !(n->alive && n->serving == GROUP_NO && n->state == FSM_DEGRADED);
-    } else if (now->holder == p->self) {
+    } else if (now->owner == p->self) {
         s->clear = n->belief != GROUP_MAY_RUN || (now->target == p->self && node == p->passed_by);
         s->seen = n->alive && s->clear;
         /* A takeover waits until the peer has stopped its instance, or reports that it can't. */
@@ -194,7 +194,7 @@ static void describe_other(
         s->lacks =
             lacks ||
             peer_admit(g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
-    } else if (now->holder == GROUP_NOBODY && !now->elsewhere && !runs_here(g)) {
+    } else if (now->owner == GROUP_NOBODY && !now->elsewhere && !runs_here(g)) {
         s->clear = n->belief != GROUP_MAY_RUN;
     }
 }
@@ -203,13 +203,13 @@ void peer_describe(const struct group *g, const struct group_intent *intent, str
 {
     const struct group_peers *p = g->peers;
     struct situation_server *self = &now->server[p->self];
-    bool owns = g->holder == p->self, wanted = intent->kind != GROUP_PLAN_NONE;
+    bool owns = g->owner == p->self, wanted = intent->kind != GROUP_MOVE_NONE;
     bool may_ask = g->now_ms >= p->retry_ms && g->now_ms < p->lease_ms &&
-                   (p->mine || p->holder == GROUP_NOBODY) && g->hold != GROUP_HOLD_JOURNAL;
+                   (p->mine || p->owner == GROUP_NOBODY) && g->hold != GROUP_HOLD_JOURNAL;
 
     now->may_fence = false;
     now->elsewhere =
-        now->holder == GROUP_NOBODY && !(is_free(g) && (!runs_here(g) || peer_goes_on(g)));
+        now->owner == GROUP_NOBODY && !(is_free(g) && (!runs_here(g) || peer_goes_on(g)));
     for (int i = 0; i < g->n_nodes; i++) {
         if (i != p->self) {
             describe_other(g, intent, i, now);
@@ -223,14 +223,14 @@ void peer_describe(const struct group *g, const struct group_intent *intent, str
         }
     } else {
         self->clear = !runs_here(g);
-        self->lacks = self->lacks || now->holder != GROUP_NOBODY || now->elsewhere ||
+        self->lacks = self->lacks || now->owner != GROUP_NOBODY || now->elsewhere ||
                       peer_admit(g, p->self, wanted, NULL) != BATON_OK;
         self->lease_unused = may_ask && p->mine && p->epoch <= p->given_epoch &&
                              p->epoch == g->epoch && group_is_clear(self_of(g));
     }
     if (peer_has_no_right(g)) {
         now->unsure = false;
-        now->paused = g->paused && !p->lost && now->holder != GROUP_NOBODY;
+        now->paused = g->paused && !p->lost && now->owner != GROUP_NOBODY;
         now->stuck = GROUP_NOBODY;
     } else if (!owns) {
         now->unsure =

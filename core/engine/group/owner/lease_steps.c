@@ -11,7 +11,7 @@ static bool begin_request(struct group *g)
         return false;
     }
     if (op->step.kind == GROUP_STEP_GRANT && op->node == p->self) {
-        if (p->holder != GROUP_NOBODY || (peer_free_ms(g) > g->now_ms && g->holder != p->self)) {
+        if (p->owner != GROUP_NOBODY || (peer_free_ms(g) > g->now_ms && g->owner != p->self)) {
             return false;
         }
         p->tried_epoch = op->epoch + 1;
@@ -43,19 +43,19 @@ static bool accept_grant(struct group *g, struct group_effects *fx)
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
     bool to_self = op->node == p->self, in_snapshot = g->epoch > op->epoch;
-    bool moves = g->intent.kind != GROUP_PLAN_NONE;
+    bool moves = g->intent.kind != GROUP_MOVE_NONE;
 
     if (p->void_seq == op->step.record_seq || g->epoch > op->epoch + 1 ||
-        (in_snapshot && p->holder != op->node)) {
+        (in_snapshot && p->owner != op->node)) {
         return false;
     }
-    p->holder = op->node;
+    p->owner = op->node;
     p->epoch = op->epoch + 1;
     p->passed = !to_self;
     p->how = group_grant_kind(g);
     if (!in_snapshot) {
         p->mine = to_self;
-        peer_note_grant(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)->plan_id =
+        peer_note_grant(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)->move_id =
             moves ? g->move.id : 0;
     }
     if (!to_self) {
@@ -72,12 +72,12 @@ static bool accept_grant(struct group *g, struct group_effects *fx)
 }
 
 /* No peer counts the move of an operator as unplanned. */
-enum group_plan_kind group_grant_kind(const struct group *group)
+enum group_move_kind group_grant_kind(const struct group *group)
 {
     const struct group_intent *intent = &group->intent;
 
-    return intent->kind == GROUP_PLAN_NONE                              ? GROUP_PLAN_RESTORE
-           : intent->kind == GROUP_PLAN_FAILOVER && intent->by_operator ? GROUP_PLAN_MOVE
+    return intent->kind == GROUP_MOVE_NONE                              ? GROUP_MOVE_RESTORE
+           : intent->kind == GROUP_MOVE_FAILOVER && intent->by_operator ? GROUP_MOVE_MANUAL
                                                                         : intent->kind;
 }
 
@@ -96,7 +96,7 @@ static bool grant_ended(struct group *g, struct group_effects *fx, enum group_ou
     if (op->node != p->self && p->refused) {
         p->given_epoch = op->epoch - 1;
         p->declined_until_ms[op->node] = p->retry_ms;
-    } else if (op->node != p->self && g->holder == p->self) {
+    } else if (op->node != p->self && g->owner == p->self) {
         peer_give_up(g, fx, "the baton may have been passed on");
     }
     return false;
@@ -115,7 +115,7 @@ static bool release_ended(struct group *g, enum group_outcome outcome)
     if (p->mine && p->epoch <= p->gone_epoch) {
         p->mine = false;
         if (outcome == GROUP_OK) {
-            p->holder = GROUP_NOBODY;
+            p->owner = GROUP_NOBODY;
             p->free_since_ms = g->now_ms;
         }
     }

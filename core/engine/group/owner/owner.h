@@ -1,7 +1,7 @@
 /* Ownership: which node may start the group's resources, and under which epoch.
  *
  * There are two implementations. With one controller the journal decides (journal.c). With a Baton
- * on every node a lease in etcd does (lease.c). Only these two files write `holder` and `epoch`,
+ * on every node a lease in etcd does (lease.c). Only these two files write `owner` and `epoch`,
  * and nothing outside this folder asks which one a group has. */
 #ifndef BATON_ENGINE_GROUP_OWNER_OWNER_H
 #define BATON_ENGINE_GROUP_OWNER_OWNER_H
@@ -9,12 +9,12 @@
 #include "engine/group/decision/situation.h"
 #include "engine/group/group.h"
 
-struct owner {
+struct ownership {
     /* Reads an event of the lease store or of a peer. */
     enum baton_err (*read_event)(
         struct group *g, const struct group_event *ev, struct group_effects *fx,
         struct baton_error *error);
-    /* Brings `holder` and `kill_after_ms` up to date. Safe to call twice. */
+    /* Brings `owner` and `kill_after_ms` up to date. Safe to call twice. */
     void (*follow)(struct group *g, struct group_effects *fx);
     /* Is enough known after the start to make decisions? */
     bool (*is_settled)(const struct group *g, struct group_effects *fx);

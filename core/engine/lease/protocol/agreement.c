@@ -144,7 +144,7 @@ void agreement_verify(const struct lease_op *op, struct kv_call *call)
 static void drop_old_claims(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_agreement *found = &op->agreement;
-    bool takes_up = op->op == WORLD_LEASE_ACQUIRE && op->how == GROUP_PLAN_RESTORE;
+    bool takes_up = op->op == WORLD_LEASE_ACQUIRE && op->how == GROUP_MOVE_RESTORE;
 
     for (int i = 0; i < found->old.count; i++) {
         const char *claim = found->old.claim[i].name, *group = kv_below(claim, "group/");

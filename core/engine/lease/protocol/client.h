@@ -4,7 +4,7 @@
  *
  * Keys of a group with a batond on every node, below GROUP/:
  *
- *   baton        who holds it, bound to the lease of the holder's batond
+ *   baton        who holds it, bound to the lease of the owner's batond
  *   epoch        of the last grant; put in the same transaction as the baton, never deleted
  *   member/NAME  what the batond of NAME publishes, bound to its lease
  *   pause        put, never deleted, so that its revision only rises

@@ -76,14 +76,14 @@ struct lease_view {
     uint64_t keys_hash; /* of the names and revisions of all keys */
     int64_t baton_lease, forwarded_revision, answer_revision, pause_revision;
     uint64_t forwarded_nonce;
-    char holder[GROUP_NAME_MAX]; /* the name in the baton */
+    char owner[GROUP_NAME_MAX]; /* the name in the baton */
     int64_t member_lease[GROUP_NODES_MAX], member_revision[GROUP_NODES_MAX];
     struct store_snapshot snapshot; /* all but `mine`; its members point into the answer */
 };
 
 /* Without `values` only the number and the revisions of the keys. A value that can't be read never
  * breaks the rest: a member is left out, a forwarded command or answer is none, a baton has a
- * stranger for its holder (nobody takes it then), a pause pauses. */
+ * stranger for its owner (nobody takes it then), a pause pauses. */
 void lease_view_read(
     const struct lease_site *site, const struct kv_answer *answer, bool values,
     struct lease_view *view);
@@ -132,7 +132,7 @@ struct lease_op {
     int to;
     char target[GROUP_NAME_MAX]; /* the name of `to`, which need not be in the configuration */
     struct lease_agreement agreement;
-    enum group_plan_kind how;
+    enum group_move_kind how;
     bool rebind;
     struct kv_value *value; /* what is to be put */
     struct lease_view view;

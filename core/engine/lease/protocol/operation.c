@@ -47,7 +47,7 @@ static enum lease_next again(struct lease_op *op, enum lease_stage stage)
 
 static bool baton_is_free(const struct lease_view *view)
 {
-    return view->snapshot.holder == GROUP_NOBODY;
+    return view->snapshot.owner == GROUP_NOBODY;
 }
 
 static bool baton_is_ours(const struct lease_op *op)
@@ -56,7 +56,7 @@ static bool baton_is_ours(const struct lease_op *op)
 }
 
 /* "b has the baton with epoch 8", ends the operation. */
-static enum lease_next end_with_holder(
+static enum lease_next end_with_owner(
     struct lease_op *op, enum world_outcome outcome, const char *what)
 {
     const struct lease_view *view = &op->view;
@@ -68,9 +68,9 @@ static enum lease_next end_with_holder(
     }
     return lease_end(
         &op->end, outcome, "%s: %s has the baton with epoch %" PRId64 "%s", what,
-        view->holder[0] != 0 ? view->holder : "somebody unknown", view->snapshot.epoch,
-        strcmp(view->holder, op->site->self) == 0 && !baton_is_ours(op) ? ", under another lease"
-                                                                        : "");
+        view->owner[0] != 0 ? view->owner : "somebody unknown", view->snapshot.epoch,
+        strcmp(view->owner, op->site->self) == 0 && !baton_is_ours(op) ? ", under another lease"
+                                                                       : "");
 }
 
 /* ---- Renew --------------------------------------------------------------------------------- */
@@ -109,7 +109,7 @@ static enum lease_next renew_found(struct lease_op *op)
     const struct lease_view *view = &op->view;
     int self = names_find(NODES_OF(op->site), op->site->self);
 
-    if (strcmp(view->holder, op->site->self) == 0 && may_take_up(op->site, view->baton_lease)) {
+    if (strcmp(view->owner, op->site->self) == 0 && may_take_up(op->site, view->baton_lease)) {
         op->lease = view->baton_lease;
     }
     if (op->lease == 0 && self >= 0 && may_take_up(op->site, view->member_lease[self])) {
@@ -209,7 +209,7 @@ static enum lease_next watch_heard(struct lease_op *op)
     /* Before the first renewal of a run: the lease that it will take up. */
     snapshot->mine = memory->known ? memory->lease != 0 && op->view.baton_lease == memory->lease
                                    : may_take_up(op->site, op->view.baton_lease) &&
-                                         strcmp(op->view.holder, op->site->self) == 0;
+                                         strcmp(op->view.owner, op->site->self) == 0;
     return lease_end(
         &op->end, WORLD_OK, "revision %" PRId64 "%s%s", snapshot->revision,
         op->view.snapshot.left_out[0] != 0 ? "; left out: " : "", op->view.snapshot.left_out);
@@ -253,7 +253,7 @@ static enum lease_next acquire_heard(struct lease_op *op)
     if (baton_is_free(&op->view) && op->view.snapshot.epoch == op->epoch - 1) {
         return judge_agreement(op, "not taken");
     }
-    return end_with_holder(op, WORLD_FAIL, "not taken");
+    return end_with_owner(op, WORLD_FAIL, "not taken");
 }
 
 /* Whether it was passed, can be, or can't. What isn't ours any more may have been passed by an
@@ -263,13 +263,13 @@ static enum lease_next pass_judge(struct lease_op *op)
     const struct lease_view *view = &op->view;
     const char *to = op->target;
 
-    if (strcmp(view->holder, to) == 0 && view->snapshot.passed &&
+    if (strcmp(view->owner, to) == 0 && view->snapshot.passed &&
         view->snapshot.epoch == op->epoch) {
         return lease_end(
             &op->end, WORLD_OK, "passed to %s with epoch %" PRId64 " already", to, op->epoch);
     }
     if (!baton_is_ours(op) || view->snapshot.epoch != op->epoch - 1) {
-        return end_with_holder(
+        return end_with_owner(
             op, view->snapshot.epoch >= op->epoch ? WORLD_UNKNOWN : WORLD_FAIL, "not passed");
     }
     if (op->stage != LEASE_STAGE_ALL && op->to_lease == view->member_lease[op->to] &&
@@ -302,7 +302,7 @@ static enum lease_next release_heard(struct lease_op *op)
     if (baton_is_free(&op->view) && op->view.snapshot.epoch == op->epoch) {
         return lease_end(&op->end, WORLD_OK, "nobody has it any more, epoch %" PRId64, op->epoch);
     }
-    return end_with_holder(op, WORLD_FAIL, "not released");
+    return end_with_owner(op, WORLD_FAIL, "not released");
 }
 
 /* ---- Member, pause, forwarded command, answer ------------------------------------------------ */
@@ -413,7 +413,7 @@ static struct kv_value *value_to_put(const struct lease_op *op, const struct wor
     switch (op->op) {
     case WORLD_LEASE_ACQUIRE:
     case WORLD_LEASE_PASS:
-        text_copy(baton.holder, sizeof baton.holder, baton.passed ? op->target : op->site->self);
+        text_copy(baton.owner, sizeof baton.owner, baton.passed ? op->target : op->site->self);
         text_copy(baton.why, sizeof baton.why, why);
         return kv_value_new(KV_BATON, &baton, sizeof baton);
     case WORLD_LEASE_PUBLISH:

@@ -36,15 +36,15 @@ static void read_baton(
     char why[GROUP_TEXT_MAX];
 
     view->baton_lease = pair->lease;
-    snapshot->holder = GROUP_STRANGER;
+    snapshot->owner = GROUP_STRANGER;
     if (baton == NULL) {
         return;
     }
-    memcpy(view->holder, baton->holder, sizeof view->holder);
-    snapshot->holder = names_find(NODES_OF(site), baton->holder);
-    if (snapshot->holder == GROUP_NOBODY) {
-        snapshot->holder = GROUP_STRANGER;
-        snprintf(why, sizeof why, "%.64s is not a node of the configuration", baton->holder);
+    memcpy(view->owner, baton->owner, sizeof view->owner);
+    snapshot->owner = names_find(NODES_OF(site), baton->owner);
+    if (snapshot->owner == GROUP_NOBODY) {
+        snapshot->owner = GROUP_STRANGER;
+        snprintf(why, sizeof why, "%.64s is not a node of the configuration", baton->owner);
         leave_out(view, "baton", why);
     }
     snapshot->how = baton->how;
@@ -66,7 +66,7 @@ static void read_epoch(struct lease_view *view, const struct kv_pair *pair)
     view->snapshot.granted_at = pair->revision;
     if (epoch < 1 || *end != 0 || epoch > GROUP_NUMBER_MAX) {
         leave_out(view, "epoch", "it is not an epoch");
-        view->snapshot.holder = GROUP_STRANGER;
+        view->snapshot.owner = GROUP_STRANGER;
     } else if (epoch > view->snapshot.epoch) {
         view->snapshot.epoch = epoch;
     }
@@ -153,7 +153,7 @@ void lease_view_read(
     struct lease_view *view)
 {
     memset(view, 0, sizeof *view);
-    view->snapshot.holder = GROUP_NOBODY;
+    view->snapshot.owner = GROUP_NOBODY;
     view->snapshot.revision = answer->revision;
     view->term = answer->term;
     view->done = answer->done;
@@ -168,7 +168,7 @@ void lease_view_read(
             read_group_key(site, view, key, pair);
         }
     }
-    if (view->snapshot.holder == GROUP_NOBODY) {
+    if (view->snapshot.owner == GROUP_NOBODY) {
         view->snapshot.granted_at = 0; /* the epoch's alone */
     }
 }

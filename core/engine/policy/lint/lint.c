@@ -210,15 +210,15 @@ static void ask_the_others(struct lint *lint)
     lint->read |= lint->policy->touched;
 }
 
-/* A group that has just settled with this holder, all that is probed ok. */
-static void set_stage(struct lint *lint, int holder)
+/* A group that has just settled with this owner, all that is probed ok. */
+static void set_stage(struct lint *lint, int owner)
 {
     const struct site *site = lint->policy->site;
     struct group_rules rules = lint->policy->table.rules;
     struct group_setup setup = {
         .site = site,
         .rules = &rules,
-        .memory = {.seq_max = holder != GROUP_NOBODY, .holder = holder, .epoch = 1},
+        .memory = {.seq_max = owner != GROUP_NOBODY, .owner = owner, .epoch = 1},
         .now_ms = LINT_DAY_MS,
     };
     int i;
@@ -234,8 +234,7 @@ static void set_stage(struct lint *lint, int holder)
         struct group_status status = {.boot = ""};
 
         for (int r = 0; r < rules.n_resources; r++) {
-            status.resource[r].state =
-                i == holder ? GROUP_RESOURCE_RUNNING : GROUP_RESOURCE_STOPPED;
+            status.resource[r].state = i == owner ? GROUP_RESOURCE_RUNNING : GROUP_RESOURCE_STOPPED;
         }
         event.u.looked.node = i;
         event.u.looked.status = &status;
@@ -286,12 +285,12 @@ static void play(struct lint *lint, enum group_outcome most, enum group_outcome 
     }
 }
 
-/* With this holder: is a probe read only when another has failed, or much later? */
-static void play_all(struct lint *lint, int holder)
+/* With this owner: is a probe read only when another has failed, or much later? */
+static void play_all(struct lint *lint, int owner)
 {
     struct group_event tick = {.kind = GROUP_EV_TICK};
 
-    set_stage(lint, holder);
+    set_stage(lint, owner);
     play(lint, GROUP_OK, GROUP_FAIL);
     play(lint, GROUP_FAIL, GROUP_OK);
     play(lint, GROUP_UNKNOWN, GROUP_OK);
@@ -305,7 +304,7 @@ static void play_all(struct lint *lint, int holder)
     clear_stage(lint);
 }
 
-/* The last node holds the baton, all is well and the first one has been fit for no time:
+/* The last node owns the group, all is well and the first one has been fit for no time:
  * what do the guards want? */
 static void look_at_guards(struct lint *lint)
 {
@@ -331,14 +330,14 @@ static void look_at_guards(struct lint *lint)
             lint_report(
                 lint, lint_place(lint, place),
                 "this failover is wanted (\"%.100s\") although the holder serves and is fit; wait "
-                "for it to be unfit, such as when = holder_unfit_for(6)",
+                "for it to be unfit, such as when = active_unhealthy_for(6)",
                 verdict.why);
         } else if (lint->group->node[0].priority < lint->group->node[last].priority) {
             lint_report(
                 lint, lint_place(lint, place),
                 "this failback is wanted (\"%.100s\") as soon as the node is fit again: one that "
                 "comes and goes takes the service with it; let it wait, such as when = "
-                "preferred_fit_for(600)",
+                "preferred_healthy_for(600)",
                 verdict.why);
         }
     }

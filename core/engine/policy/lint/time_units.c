@@ -14,8 +14,8 @@ static const struct {
     int least;
 } suspicious[] = {
     {"timeout", 200},   {"every", 200},     {"retry", 200},   {"look_deadline", 200},
-    {"sleep", 200},     {"patience", 1000}, {"settle", 1000}, {"holder_unfit_for", 500},
-    {"deadline", 1000}, {"within", 5000},   {"grace", 5000},  {"preferred_fit_for", 5000},
+    {"sleep", 200},     {"patience", 1000}, {"settle", 1000}, {"active_unhealthy_for", 500},
+    {"deadline", 1000}, {"within", 5000},   {"grace", 5000},  {"preferred_healthy_for", 5000},
 };
 
 /* Who means a long time writes whole minutes or hours: 300, 1800, 21600. Who means milliseconds

@@ -13,7 +13,7 @@ typedef const char *name_fn(int value);
 
 static const char *name_of_plan(int value)
 {
-    return group_plan_name((enum group_plan_kind)value);
+    return group_move_name((enum group_move_kind)value);
 }
 
 static const char *name_of_answer(int value)
@@ -83,14 +83,14 @@ static json_t *value_of_baton(const struct kv_baton *baton)
 {
     return json_pack(
         "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "holder",
-        text_json(baton->holder), "epoch", (json_int_t)baton->epoch, "how",
-        group_plan_name(baton->how), "passed", (int)baton->passed, "why", text_json(baton->why));
+        text_json(baton->owner), "epoch", (json_int_t)baton->epoch, "how",
+        group_move_name(baton->how), "passed", (int)baton->passed, "why", text_json(baton->why));
 }
 
 static bool value_to_baton(
     const char *text, size_t len, struct kv_baton *baton, char *why, size_t size)
 {
-    const char *holder, *how, *reason;
+    const char *owner, *how, *reason;
     json_t *value = value_load(text, len, why, size);
     json_error_t error;
     json_int_t epoch;
@@ -101,8 +101,8 @@ static bool value_to_baton(
         return false;
     }
     if (json_unpack_ex(
-            value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "holder", &holder, "epoch", &epoch,
-            "how", &how, "passed", &passed, "why", &reason) != 0) {
+            value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "holder", &owner, "epoch", &epoch, "how",
+            &how, "passed", &passed, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else if ((kind = value_of_name(name_of_plan, how)) < 0) {
         snprintf(why, size, "\"%.32s\" is not a kind of move", how);
@@ -110,8 +110,8 @@ static bool value_to_baton(
         snprintf(why, size, "%lld is not an epoch", (long long)epoch);
     } else {
         *baton = (struct kv_baton){
-            .epoch = epoch, .how = (enum group_plan_kind)kind, .passed = passed != 0};
-        COPY(baton->holder, holder);
+            .epoch = epoch, .how = (enum group_move_kind)kind, .passed = passed != 0};
+        COPY(baton->owner, owner);
         COPY(baton->why, reason);
         good = true;
     }

@@ -1,4 +1,4 @@
--- In a pause somebody moves the address by hand. While the other one holds the baton the guardian takes it
+-- In a pause somebody moves the address by hand. While the other one owns the group the guardian takes it
 -- away; once that one is confirmed out, it stays.
 return scenario "moved by hand in a pause" {
     at(30, pause { reason = "by hand" }),

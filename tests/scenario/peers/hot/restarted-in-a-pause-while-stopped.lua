@@ -3,7 +3,7 @@ return scenario "restarted in a pause, while stopped" {
     at(20, pause { reason = "new disks" }),
     at(25, bring_down("server01", "address")),
     at(40, kill_daemon("server01", { restart = 1 })),
-    expect.said("server01 is the holder with epoch 1: the store names it", { from = 41, to = 80 }),
+    expect.said("server01 owns the group with epoch 1: the store names it", { from = 41, to = 80 }),
     expect.serves("nobody", { from = 26, to = 80 }),
     ends(80),
 }

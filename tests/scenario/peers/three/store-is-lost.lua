@@ -1,5 +1,5 @@
 -- With failsafe: the store is gone, but each other node says that it does not serve and will not.
--- The holder goes on, for an hour if need be, and holds the baton again when the store is back.
+-- The holder goes on, for an hour if need be, and owns the group again when the store is back.
 return scenario "the lease store is lost, and all consent" {
     at(60,  lose_store()),
     at(3660, restore_store()),

@@ -4,7 +4,7 @@ return scenario "an alarm, among peers" {
     at(60,  alert.down("server01", { at = "server02" })),
     at(70,  alert.down("server01", { at = "server01" })),
     at(200, alert.clear("server01", { at = "server01" }), alert.clear("server01", { at = "server02" })),
-    expect.said { "server01 is down: nothing: server01 holds the baton: its own Baton decides",
+    expect.said { "server01 is down: nothing: server01 owns the group: its own Baton decides",
         "server01 is down: moves", "server01: all clear: moves" },
     expect.active("server02", { from = 90, to = 199 }),
     expect.active("server01", { by = 240 }),

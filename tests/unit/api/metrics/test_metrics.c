@@ -172,7 +172,7 @@ static void notice(enum group_notice what)
     metrics_news(metrics, &mail, &(struct group_record){.kind = GROUP_REC_NOTICE, .notice = what});
 }
 
-static void begin(enum group_plan_kind kind)
+static void begin(enum group_move_kind kind)
 {
     mail.group.move.kind = kind;
     mail.group.move.began_ms = now_ms;
@@ -247,15 +247,15 @@ TEST(the_outage_is_the_time_without_an_active_node)
 
 TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
 {
-    begin(GROUP_PLAN_FAILOVER);
+    begin(GROUP_MOVE_FAILOVER);
     write_text();
     ck_line("baton_handover_running{group=\"mail\"} 1");
     now_ms += 1500;
-    mail.group.move.kind = GROUP_PLAN_FAILBACK; /* the next one is there when the end is told */
+    mail.group.move.kind = GROUP_MOVE_FAILBACK; /* the next one is there when the end is told */
     mail.group.move.began_ms = now_ms;
     notice(GROUP_NOTICE_COMPLETED);
     now_ms += 9000;
-    mail.group.move.kind = GROUP_PLAN_NONE;
+    mail.group.move.kind = GROUP_MOVE_NONE;
     notice(GROUP_NOTICE_CANCELLED);
     write_text();
     ck_line("baton_handovers_total{group=\"mail\",kind=\"failover\",end=\"completed\"} 1");
@@ -394,7 +394,7 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.node[0].serving = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
     mail.serves = GROUP_NO;
-    sight.failsafe_holder = GROUP_NOBODY;
+    sight.failsafe_owner = GROUP_NOBODY;
     write_text();
     ck_line("baton_resource_state{group=\"mail\",node=\"server01\",resource=\"postfix\",kind="
             "\"unit\",state=\"starting\"} 1");

@@ -41,8 +41,8 @@ static const char mail_lua[] =
     "(param.restarts or 0) > 0, 'smtp failed, ssh works' end,\n"
     "    run = restart, attempts = 1, within = 60 } },\n"
     "  transitions = {\n"
-    "    { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(2) },\n"
-    "    { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(30) },\n"
+    "    { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(2) },\n"
+    "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(30) },\n"
     "  },\n"
     "  fence = { hook 'fence' },\n"
     "  alerts = param.alerts == 'command' and { down = 'failover', clear = 'failback' } or nil,\n"
@@ -166,7 +166,7 @@ static void start_with(struct group_memory memory)
 
 static void start(void)
 {
-    start_with((struct group_memory){.holder = GROUP_NOBODY});
+    start_with((struct group_memory){.owner = GROUP_NOBODY});
 }
 
 static void tear_down(void)
@@ -355,11 +355,11 @@ TEST(a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again)
     inject(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
     sim_run(sim, 40000);
     ck_has("fence");
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_int_eq(controller_group(controller)->owner, 1);
     inject(SIM_RECOVER, SIM_NODE, SIM_NOWHERE); /* boots with nothing running */
     sim_run(sim, 120000);
     ck_has("server01 FailingBack → Active");
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->epoch, 3);
     tear_down();
 }
@@ -371,7 +371,7 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     inject(SIM_CUT, SIM_CONTROLLER, SIM_NODE); /* it serves on, unseen */
     sim_run(sim, 120000);
     ck_has("server01 is not confirmed stopped");
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_UNCONFIRMED);
     ck_assert_str_eq(heard.hold, "unconfirmed");
     inject(SIM_MEND, SIM_CONTROLLER, SIM_NODE);
@@ -382,7 +382,7 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     tear_down();
 }
 
-TEST(a_remedy_is_tried_before_the_holder_is_given_up)
+TEST(a_remedy_is_tried_before_the_owner_is_given_up)
 {
     set_up();
     params[0] = (struct world_pair){"restarts", "1"};
@@ -393,7 +393,7 @@ TEST(a_remedy_is_tried_before_the_holder_is_given_up)
     service_dies(0);
     sim_run(sim, 20000);
     ck_has("service on server01 begins: smtp failed, ssh works");
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     ck_assert(sim_thing(&sim->node[0], "service")->up);
     tear_down();
@@ -409,7 +409,7 @@ TEST(a_full_disk_touches_nothing_and_loses_no_record)
     ck_assert(sim_thing(&sim->node[0], "address")->up);
     sim->instance[0].disk_full = false;
     sim_run(sim, 60000);
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_eq(sim->instance[0].records, controller_group(controller)->seq);
     tear_down();
 }
@@ -465,7 +465,7 @@ static void goes_wild(const char *how, const char *what)
     ck_has("mail.lua:");
     ck_has(what);
     ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_POLICY);
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_msg(sim_thing(&sim->node[0], "address")->up, "the node was touched\n%s", sim->trace);
     site.n_params = 0;
     good = load(mail_lua, &error);
@@ -474,7 +474,7 @@ static void goes_wild(const char *how, const char *what)
     ck_has("restore done"); /* A broken policy does not leave the service down. */
     service_dies(0);
     sim_run(sim, 60000);
-    ck_assert_msg(controller_group(controller)->holder == 1, "%s", sim->trace);
+    ck_assert_msg(controller_group(controller)->owner == 1, "%s", sim->trace);
     tear_down();
 }
 
@@ -499,7 +499,7 @@ TEST(a_hook_vetoes_a_planned_move)
         BATON_OK);
     sim_run(sim, 12000);
     ck_has("vetoed by a before-move hook: 10-backup: a backup is running");
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     tear_down();
 }
 
@@ -684,7 +684,7 @@ TEST(what_is_said_is_a_probe_until_it_expires)
     tear_down();
 }
 
-TEST(what_was_said_of_the_service_is_the_holders)
+TEST(what_was_said_of_the_service_is_the_owners)
 {
     with_alerts("observe");
     start();
@@ -693,13 +693,13 @@ TEST(what_was_said_of_the_service_is_the_holders)
     ck_assert_int_eq(said_of(0), GROUP_FAIL);
     ck_assert_int_eq(said_of(1), GROUP_UNKNOWN);
     sim_run(sim, 30000);
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_int_eq(controller_group(controller)->owner, 1);
     tear_down();
 }
 
 TEST(an_alarm_from_before_the_restart_is_known_after_it)
 {
-    struct group_memory memory = {.holder = GROUP_NOBODY};
+    struct group_memory memory = {.owner = GROUP_NOBODY};
     struct world *world;
 
     with_alerts("observe");
@@ -726,12 +726,12 @@ TEST(an_alarm_that_commands_is_answered_with_what_came_of_it)
         "%s", answer.text);
     inject(SIM_RECOVER, SIM_NODE + 1, SIM_NOWHERE);
     sim_run(sim, 60000);
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_int_eq(controller_group(controller)->owner, 1);
     say(false, 0);
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_MOVES);
     ck_assert_str_eq(answer.text, "a failback from server02 to server01 begins");
     sim_run(sim, 70000);
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     tear_down();
 }
 
@@ -745,7 +745,7 @@ TEST(in_shadow_an_alarm_moves_nothing)
     ck_assert_int_eq(answer.end, CONTROLLER_ALERT_MOVES);
     ck_assert_ptr_nonnull(strstr(answer.text, "in shadow it is only written down"));
     sim_run(sim, 30000);
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_ptr_nonnull(
         strstr(controller_group(controller)->would->text, "would have failed over from server01"));
     tear_down();
@@ -772,7 +772,7 @@ TEST(in_shadow_all_is_said_and_nothing_done)
     sim_thing(&sim->node[1], "address")->up = sim_thing(&sim->node[1], "service")->up = true;
     sim_changed(sim);
     sim_run(sim, 70000);
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(heard.acting, 0);
     tear_down();

@@ -145,9 +145,9 @@ static void tells(const char *wanted)
     story[0] = '\0';
 }
 
-static int holder(void)
+static int owner(void)
 {
-    return controller_group(controller)->holder;
+    return controller_group(controller)->owner;
 }
 
 static const struct group_drills *kept(void)
@@ -170,10 +170,10 @@ TEST(it_moves_there_and_back_and_says_what_the_clients_saw)
     sim_account_from(sim);
     ck_assert_msg(drill() == BATON_OK, "%s", error.text);
     pass(2000);
-    ck_assert_int_eq(holder(), 1);
+    ck_assert_int_eq(owner(), 1);
     says = controller_drill(controller);
     pass(20000);
-    ck_assert_int_eq(holder(), 0);
+    ck_assert_int_eq(owner(), 0);
     ck_assert_int_eq(says->phase, CONTROLLER_DRILL_NONE);
     tells("[drilled] server02 and back: clients had no answer for ");
     sim_account(sim);
@@ -247,7 +247,7 @@ TEST(what_can_not_go_back_stays_where_it_serves)
     pass(300000);
     tells("[drill-failed] the service is on server02, and was not moved back to server01: it is "
           "not fit");
-    ck_assert_int_eq(holder(), 1);
+    ck_assert_int_eq(owner(), 1);
     ck_assert(!kept()->done);
 }
 
@@ -261,7 +261,7 @@ TEST(a_pause_between_the_moves_keeps_it_there)
     pass(1000);
     tells("[drill-failed] the service is on server02, and was not moved back to server01: the "
           "group was");
-    ck_assert_int_eq(holder(), 1);
+    ck_assert_int_eq(owner(), 1);
 }
 
 TEST(a_veto_ends_it_before_anything_moves)
@@ -272,7 +272,7 @@ TEST(a_veto_ends_it_before_anything_moves)
     ck_assert_int_eq(drill(), BATON_OK);
     pass(10000);
     tells("[drill-failed] move to server02 cancelled: ");
-    ck_assert_int_eq(holder(), 0);
+    ck_assert_int_eq(owner(), 0);
 }
 
 /* ---- Planned --------------------------------------------------------------------------------- */
@@ -293,10 +293,10 @@ TEST(one_that_is_planned_is_made_at_its_time)
         controller_plan_drill(controller, wall_ms() + 1000000, "test", NULL, &error),
         BATON_REFUSED);
     pass(7190000);
-    ck_assert_int_eq(holder(), 0);
+    ck_assert_int_eq(owner(), 0);
     ck_assert_int_ne(kept()->at_ms, 0);
     pass(12000);
-    ck_assert_int_eq(holder(), 1);
+    ck_assert_int_eq(owner(), 1);
     pass(20000);
     tells("[drilled]");
     ck_assert_int_eq(kept()->at_ms, 0);
@@ -330,7 +330,7 @@ TEST(one_that_was_missed_is_not_made_later)
     start();
     pass(30000);
     tells("[drill-failed] not made: batond did not run at ");
-    ck_assert_int_eq(holder(), 0);
+    ck_assert_int_eq(owner(), 0);
     ck_assert_int_eq(kept()->at_ms, 0);
 }
 
@@ -353,7 +353,7 @@ TEST(one_that_is_taken_back_is_not_made)
     ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_OK);
     pass(120000);
     ck_assert_str_eq(story, "");
-    ck_assert_int_eq(holder(), 0);
+    ck_assert_int_eq(owner(), 0);
     ck_assert_int_eq(
         controller_plan_drill(controller, wall_ms() - 1, "test", NULL, &error), BATON_INVALID);
 }
@@ -368,5 +368,5 @@ TEST(one_that_a_restart_cut_off_is_not_gone_on_with)
     start();
     pass(30000);
     tells("[drill-failed] batond ended while it was under way; server02 has the baton");
-    ck_assert_int_eq(holder(), 1);
+    ck_assert_int_eq(owner(), 1);
 }

@@ -94,7 +94,7 @@ static void start(int64_t every_ms)
     struct controller_setup setup = {
 
         .world = sim_instance_world(sim, SIM_CONTROLLER),
-        .memory = {.holder = GROUP_NOBODY},
+        .memory = {.owner = GROUP_NOBODY},
         .ready_every_ms = every_ms,
         .drilled_ms = sim_instance_world(sim, SIM_CONTROLLER)
                           ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)),
@@ -261,12 +261,12 @@ TEST(a_move_has_the_nodes_for_itself_and_is_a_drill)
     pass(200); /* what was being asked ends */
     at_ms = sim->now_ms;
     pass(25000);
-    ck_assert_int_eq(controller_group(controller)->holder, 0);
+    ck_assert_int_eq(controller_group(controller)->owner, 0);
     for (i = 0; i < 7; i++) {
         ck_assert_int_le(readiness_item(controller_readiness(controller), i)->at_ms, at_ms);
     }
     pass(20000);
-    ck_assert_int_eq(controller_group(controller)->holder, 1);
+    ck_assert_int_eq(controller_group(controller)->owner, 1);
     ck_assert_int_ge(readiness_item(controller_readiness(controller), 6)->at_ms, at_ms);
     ck_assert_str_eq(readiness_item(controller_readiness(controller), 6)->name, "drill");
     ck_assert_str_eq(readiness_item(controller_readiness(controller), 6)->detail, "0 h ago");

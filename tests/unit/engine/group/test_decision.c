@@ -7,7 +7,7 @@
 
 #define ALL (1u << DECISION_FACTS)
 
-/* What may run the service beside the holder, or come to run it. */
+/* What may run the service beside the owner, or come to run it. */
 #define RIVALS (DECISION_OTHER | DECISION_HIDDEN | DECISION_BUSY | DECISION_UNSURE)
 
 /* The sets without a fact that has a row of its own. test_situation.c checks when those are true.
@@ -58,12 +58,12 @@ TEST(one_row_for_each_set_of_facts)
     ck_assert_uint_eq(possible, 7 * 1712);
 }
 
-/* Nothing may be started where the holder can't be told to be stopped, or is no longer the only
+/* Nothing may be started where the owner can't be told to be stopped, or is no longer the only
  * one. */
 static bool may_start(const struct decision_row *row, unsigned facts)
 {
-    return (facts & RIVALS) == 0 && (row->server == DECISION_HOLDER ? (facts & DECISION_UNSEEN) == 0
-                                                                    : (facts & DECISION_OUT) != 0);
+    return (facts & RIVALS) == 0 && (row->server == DECISION_OWNER ? (facts & DECISION_UNSEEN) == 0
+                                                                   : (facts & DECISION_OUT) != 0);
 }
 
 TEST(never_two)
@@ -138,7 +138,7 @@ TEST(a_server_that_serves_is_left_only_for_a_reason)
         }
         row = decision_take(facts);
         ck_assert_msg(
-            row->server != DECISION_HOLDER ||
+            row->server != DECISION_OWNER ||
                 ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) != 0 &&
                  (facts & DECISION_PAUSED) == 0),
             "row %d touches a server that serves:%s", row->id, words(facts));

@@ -10,7 +10,7 @@
 
 static struct story s;
 
-static void holder_fails(const char *why)
+static void owner_fails(const char *why)
 {
     story_verdict(&s, 0, GROUP_NO, why);
 }
@@ -44,12 +44,12 @@ TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
         &s, "server01 Unknown → Standby: all well\n"
             "  grant epoch 1 to server02\n"
             "server02 Unknown → Active: only this server runs the service, so Baton adopts it\n"
-            "[adopted] server02 is the holder with epoch 1: only this server runs the service, so "
+            "[adopted] server02 owns the group with epoch 1: only this server runs the service, so "
             "Baton adopts it\n");
     story_end(&s);
 }
 
-TEST(a_recorded_holder_that_serves_keeps_its_epoch)
+TEST(a_recorded_owner_that_serves_keeps_its_epoch)
 {
     story_begin(&s, 2);
     story_set_serving(&s, 0, true);
@@ -61,7 +61,7 @@ TEST(a_recorded_holder_that_serves_keeps_its_epoch)
     story_pass(&s, 3000);
     story_expect(
         &s, "server01 Unknown → Active: it serves, as recorded\n"
-            "[adopted] server01 is the holder with epoch 1: it serves, as recorded\n"
+            "[adopted] server01 owns the group with epoch 1: it serves, as recorded\n"
             "server02 Unknown → Standby: all well\n");
     story_end(&s);
 }
@@ -96,7 +96,7 @@ TEST(none_serves_and_the_preferred_is_unfit_then_the_next_is_started)
     s.node[0].verdict_why = "smtp failed 3/3";
     story_boot(&s);
     story_pass(&s, 12000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(s.group->node[0].state, FSM_DEGRADED);
     ck_traced("server01 Unknown → Degraded: smtp failed 3/3");
@@ -110,17 +110,17 @@ TEST(none_serves_and_the_preferred_is_not_judged_yet_then_it_is_waited_for)
     s.node[0].verdict_why = "smtp is unknown";
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
+    ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
     story_verdict(&s, 0, GROUP_YES, "all well");
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     story_end(&s);
     story_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE; /* and stays so: it is not waited for for ever */
     s.node[0].verdict_why = "smtp is unknown";
     story_boot(&s);
     story_pass(&s, 23000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
@@ -133,7 +133,7 @@ TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
     story_boot(&s);
     story_pass(&s, 30000);
     ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
@@ -154,8 +154,8 @@ TEST(what_was_seen_before_a_sleep_starts_nobody)
     story_verdict(&s, 0, GROUP_YES, "all well");
     story_pass(&s, 3000);
     ck_assert_int_eq(s.two_served, 0);
-    ck_assert_int_eq(s.group->holder, 1);
-    ck_traced("[adopted] server02 is the holder with epoch 1: only this server runs the service");
+    ck_assert_int_eq(s.group->owner, 1);
+    ck_traced("[adopted] server02 owns the group with epoch 1: only this server runs the service");
     story_end(&s);
 }
 
@@ -173,7 +173,7 @@ TEST(an_answer_from_before_a_sleep_is_no_answer)
     ck_assert_int_eq(s.group->node[1].serving, GROUP_UNSURE);
     ck_assert_str_eq(s.group->node[1].serving_why, "the answer came too late");
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
@@ -182,13 +182,13 @@ TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
     story_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 7;
-    s.memory.holder = 1;
+    s.memory.owner = 1;
     story_set_serving(&s, 0, true);
     story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 4000);
-    ck_traced("[adopted] server02 is the holder with epoch 7: it serves, as recorded");
-    ck_traced("[unexpected-instance] server01 serves without the baton");
+    ck_traced("[adopted] server02 owns the group with epoch 7: it serves, as recorded");
+    ck_traced("[unexpected-instance] server01 runs an unexpected instance");
     ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
     s.two_served = 0; /* they did, before Baton came */
@@ -206,7 +206,7 @@ TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
     story_expect(
         &s,
         "[blocked] several servers run the service and no record says which may: stop it by hand "
-        "on all but one, which then becomes the holder\n");
+        "on all but one, which Baton then adopts\n");
     story_set_serving(&s, 0, false);
     story_pass(&s, 4000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
@@ -231,11 +231,11 @@ TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
         "[blocked] server02 is not confirmed stopped: ssh: no answer. Is server02 off? Then: baton "
         "confirm-stopped mail server02");
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
+    ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, "pulled the plug", &error), BATON_OK);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "pulled the plug", &error), BATON_OK);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     s.two_served = 0;
     story_end(&s);
@@ -254,23 +254,23 @@ TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
     ck_traced(
         "[blocked] server01 is not confirmed stopped: ssh: no answer. Is server01 off? Then: baton "
         "confirm-stopped mail server01");
-    ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
+    ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error), BATON_OK);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
 
-TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
+TEST(one_serves_but_the_recorded_owner_cannot_be_seen_then_hold)
 {
     struct baton_error error;
 
     story_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
-    s.memory.holder = 0;
+    s.memory.owner = 0;
     s.node[0].up = false;
     story_set_serving(&s, 1, true);
     story_boot(&s);
@@ -278,9 +278,9 @@ TEST(one_serves_but_the_recorded_holder_cannot_be_seen_then_hold)
     ck_traced("[blocked] server01 is not confirmed stopped: ssh: no answer");
     ck_assert(story_serves(&s, 1));
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error), BATON_OK);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error), BATON_OK);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->epoch, 4);
     story_end(&s);
 }
@@ -293,7 +293,7 @@ TEST(who_was_seen_serving_is_not_out_by_the_record)
     story_begin(&s, 3);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
-    s.memory.holder = 0;
+    s.memory.owner = 0;
     s.node[0].up = false;
     story_set_serving(&s, 0, true);
     story_set_serving(&s, 1, true);
@@ -303,10 +303,10 @@ TEST(who_was_seen_serving_is_not_out_by_the_record)
     story_pass(&s, 3000);
     s.node[0].up = true;
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert(!group_is_clear(&s.group->node[1]));
     ck_assert(group_is_clear(&s.group->node[2]));
-    holder_fails("smtp failed 3/3: connection refused");
+    owner_fails("smtp failed 3/3: connection refused");
     ck_assert_int_eq(story_propose(&s, 2, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not confirmed stopped: ssh: no answer");
     story_pass(&s, 20000);
@@ -329,8 +329,8 @@ TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
     story_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
-    s.memory.holder = 0;
-    s.memory.open.kind = GROUP_PLAN_FAILOVER;
+    s.memory.owner = 0;
+    s.memory.open.kind = GROUP_MOVE_FAILOVER;
     s.memory.open.target = 0;
     s.node[1].up = false;
     story_set_serving(&s, 1, true);
@@ -352,7 +352,7 @@ TEST(two_serve_and_one_answers_after_the_settling_time_then_hold)
     story_pass(&s, 1000);
     looked(0, GROUP_YES);
     story_pass(&s, 1000);
-    ck_assert_int_eq(s.group->holder, GROUP_NOBODY);
+    ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
     looked(1, GROUP_YES);
     ck_traced("[blocked] several servers run the service and no record says which may");
     story_end(&s);
@@ -380,26 +380,27 @@ TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded)
     story_pass(&s, 15000);
     ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
     ck_assert(story_stopped(&s, 0));
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, NULL, &error), BATON_INVALID);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, "it is in the workshop", &error),
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, NULL, &error), BATON_INVALID);
+    ck_assert_int_eq(
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is in the workshop", &error),
         BATON_OK);
     story_pass(&s, 3000);
     ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
 
-TEST(a_recorded_holder_that_cannot_be_seen_keeps_the_baton)
+TEST(a_recorded_owner_that_cannot_be_seen_keeps_the_baton)
 {
     story_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
-    s.memory.holder = 0;
+    s.memory.owner = 0;
     s.node[0].up = false;
     story_boot(&s);
     story_pass(&s, 12000);
     ck_traced("server01 Unknown → Degraded: the record names it");
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->epoch, 3);
     ck_assert(story_stopped(&s, 1));
     story_end(&s);
@@ -413,7 +414,7 @@ TEST(a_failover_stops_confirms_grants_starts_in_this_order)
 
     story_normal(&s, 2);
     s.steps_in_trace = true;
-    holder_fails("smtp failed 3/3: connection refused");
+    owner_fails("smtp failed 3/3: connection refused");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit for 6 s", &error), BATON_OK);
     story_pass(&s, 2000);
     story_expect(
@@ -433,13 +434,13 @@ TEST(a_failover_stops_confirms_grants_starts_in_this_order)
     story_end(&s);
 }
 
-TEST(a_dead_holder_is_never_assumed_dead)
+TEST(a_dead_owner_is_never_assumed_dead)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     s.node[0].up = false; /* cut off; it may well serve on */
-    holder_fails("ssh failed 3/3");
+    owner_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_traced(
@@ -447,14 +448,14 @@ TEST(a_dead_holder_is_never_assumed_dead)
         "answer");
     ck_traced("Is server01 off? Then: baton confirm-stopped mail server01");
     ck_assert(story_stopped(&s, 1));
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->n_moves, 0); /* it came to nothing */
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server01 is not confirmed stopped: ssh: no answer");
     story_end(&s);
 }
 
-TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
+TEST(a_dead_owner_is_fenced_where_the_policy_says_so)
 {
     struct baton_error error;
 
@@ -462,7 +463,7 @@ TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
     s.group->rules.fence_unconfirmed = true;
     s.steps_in_trace = true;
     s.node[0].up = false;
-    holder_fails("ssh failed 3/3");
+    owner_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     story_expect_steps(
@@ -473,14 +474,14 @@ TEST(a_dead_holder_is_fenced_where_the_policy_says_so)
 }
 
 /* The first probe is a heartbeat that has failed. */
-static void holder_is_silent(void)
+static void owner_is_silent(void)
 {
     s.group->rules.fence_unconfirmed = true;
     s.group->rules.probe[0].heartbeat = true;
     s.group->node[0].health[0].status = GROUP_FAIL;
     s.group->node[0].health[0].since_ms = s.now_ms;
     s.steps_in_trace = true;
-    holder_fails("alive failed 3/3");
+    owner_fails("alive failed 3/3");
 }
 
 TEST(an_unfit_server_is_better_than_none)
@@ -490,7 +491,7 @@ TEST(an_unfit_server_is_better_than_none)
     story_normal(&s, 2);
     story_verdict(&s, 1, GROUP_NO, "imap failed");
     s.node[0].up = false;
-    holder_is_silent();
+    owner_is_silent();
     story_verdict(&s, 0, GROUP_NO, "smtp failed");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not fit: imap failed");
@@ -537,7 +538,7 @@ TEST(a_server_in_maintenance_is_no_target)
     story_end(&s);
 }
 
-TEST(maintenance_of_the_holder_begins_when_another_server_serves)
+TEST(maintenance_of_the_owner_begins_when_another_server_serves)
 {
     struct baton_error error;
 
@@ -568,7 +569,7 @@ TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
 {
     story_normal(&s, 2);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
-    story_until(&s, s.memory.holder == 1);
+    story_until(&s, s.memory.owner == 1);
     story_boot(&s);
     story_pass(&s, 30000);
     ck_assert(story_serves(&s, 1));
@@ -590,13 +591,13 @@ TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
     story_end(&s);
 }
 
-TEST(a_holder_that_is_silent_is_fenced_before_it_is_asked)
+TEST(a_owner_that_is_silent_is_fenced_before_it_is_asked)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     s.node[0].up = false;
-    holder_is_silent();
+    owner_is_silent();
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_traced("  fence power on server01\n"
@@ -606,13 +607,13 @@ TEST(a_holder_that_is_silent_is_fenced_before_it_is_asked)
     story_end(&s);
 }
 
-TEST(a_silent_holder_that_answers_again_is_not_fenced)
+TEST(a_silent_owner_that_answers_again_is_not_fenced)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     s.node[0].up = false;
-    holder_is_silent();
+    owner_is_silent();
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 500);
     s.node[0].up = true; /* half a second without packets */
@@ -624,7 +625,7 @@ TEST(a_silent_holder_that_answers_again_is_not_fenced)
 }
 
 /* Its disk hangs: the kernel answers pings, and nobody can log in. */
-TEST(a_holder_that_answers_pings_only_is_fenced)
+TEST(a_owner_that_answers_pings_only_is_fenced)
 {
     struct group_event ev = {.kind = GROUP_EV_OBSERVED};
     struct baton_error error;
@@ -635,7 +636,7 @@ TEST(a_holder_that_answers_pings_only_is_fenced)
     s.node[0].up = false;
     ev.u.observed.outcome = GROUP_OK;
     ev.u.observed.detail = "answered";
-    holder_fails("imap failed 3/3");
+    owner_fails("imap failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     for (i = 0; i < 150; i++) {
         story_feed(&s, &ev, NULL);
@@ -653,7 +654,7 @@ TEST(a_fence_that_fails_confirms_nothing)
     s.group->rules.fence_unconfirmed = true;
     s.node[0].up = false;
     s.node[0].fence_outcome = GROUP_UNKNOWN;
-    holder_fails("ssh failed 3/3");
+    owner_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_traced("no fence worked: fence: power on server01: the power switch does not answer");
@@ -670,7 +671,7 @@ TEST(a_status_does_not_make_up_for_a_failed_fence)
     s.group->rules.fence_unconfirmed = true;
     s.node[0].stop_fails = true;
     s.node[0].fence_outcome = GROUP_FAIL;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_until(&s, s.group->operation.step.kind == GROUP_STEP_FENCE);
     story_set_serving(&s, 0, false); /* it did it all the same */
@@ -682,14 +683,14 @@ TEST(a_status_does_not_make_up_for_a_failed_fence)
     story_end(&s);
 }
 
-TEST(a_holder_that_will_not_stop_is_fenced_not_trusted)
+TEST(a_owner_that_will_not_stop_is_fenced_not_trusted)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     s.group->rules.fence_unconfirmed = true;
     s.node[0].stop_lies = true; /* says stopped, serves on */
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
@@ -702,12 +703,12 @@ TEST(the_operator_vouches_for_a_node_that_is_switched_off)
 
     story_normal(&s, 2);
     s.node[0].up = false;
-    holder_fails("ssh failed 3/3");
+    owner_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     story_set_serving(&s, 0, false); /* now it really is off */
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "plug pulled", &error), BATON_OK);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "plug pulled", &error), BATON_OK);
     ck_traced("server01 Degraded → Degraded: confirm-stopped by root: plug pulled");
     story_pass(&s, 3000);
     ck_assert(story_serves(&s, 1));
@@ -721,7 +722,7 @@ TEST(a_node_that_is_seen_serving_cannot_be_vouched_out)
 
     story_normal(&s, 2);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "I think it's off", &error),
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "I think it's off", &error),
         BATON_REFUSED);
     ck_assert_str_eq(error.text, "server01 is seen serving: it is not out (it serves)");
     story_end(&s);
@@ -742,18 +743,19 @@ TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
         story_feed(&s, &ev, NULL);
     }
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "I can't log in", &error), BATON_REFUSED);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "I can't log in", &error),
+        BATON_REFUSED);
     ck_assert_ptr_nonnull(strstr(error.text, "the service still answers on server01"));
     story_end(&s);
 }
 
-TEST(the_hold_ends_when_the_holder_can_be_seen_again)
+TEST(the_hold_ends_when_the_owner_can_be_seen_again)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     s.node[0].up = false;
-    holder_fails("ssh failed 3/3");
+    owner_fails("ssh failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
@@ -762,17 +764,17 @@ TEST(the_hold_ends_when_the_holder_can_be_seen_again)
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
-TEST(a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
+TEST(a_owner_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     s.node[0].stop_fails = true; /* the line lost the command */
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
@@ -783,11 +785,11 @@ TEST(a_holder_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
 
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
-TEST(a_holder_that_comes_back_serving_is_asked_afresh)
+TEST(a_owner_that_comes_back_serving_is_asked_afresh)
 {
     struct group_health *smtp;
     struct baton_error error;
@@ -796,7 +798,7 @@ TEST(a_holder_that_comes_back_serving_is_asked_afresh)
     smtp = &s.group->node[0].health[0];
     smtp->status = smtp->last = GROUP_FAIL;
     s.node[0].up = false;
-    holder_fails("smtp failed 3/3: no answer");
+    owner_fails("smtp failed 3/3: no answer");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
@@ -815,7 +817,7 @@ TEST(a_start_that_fails_is_stopped_and_another_server_is_started)
     story_normal(&s, 2);
     s.steps_in_trace = true;
     s.node[1].start_fails = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 6000);
     story_expect_steps(
@@ -833,7 +835,7 @@ TEST(a_start_that_fails_where_no_other_server_can_serve_is_tried_again)
     story_normal(&s, 2);
     share_is_on(1);
     s.node[1].start_fails = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 3000);
     ck_traced("[failed] failover to server02 failed: start mail on server02: it would not start");
@@ -851,7 +853,7 @@ TEST(where_no_server_is_fit_the_others_are_tried_too)
     story_normal(&s, 2);
     s.node[0].start_fails = true;
     story_set_serving(&s, 0, false);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_verdict(&s, 1, GROUP_NO, "the licence has ended");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     story_pass(&s, 60000);
@@ -866,16 +868,16 @@ TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
     story_normal(&s, 2);
     share_is_on(1);
     s.node[1].start_fails = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 6000);
     story_verdict(&s, 1, GROUP_YES, "all well");
-    story_until(&s, s.group->move.kind == GROUP_PLAN_NONE);
+    story_until(&s, s.group->move.kind == GROUP_MOVE_NONE);
     ck_assert(story_stopped(&s, 1));
     ck_assert_int_le(group_wake_ms(s.group), s.group->node[1].start_rest_ms);
     s.node[1].start_fails = false;
     story_pass(&s, 25000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_gt(s.group->node[1].start_fails, 0);
     story_pass(&s, 60000); /* it has served for a minute */
     ck_assert_int_eq(s.group->node[1].start_fails, 0);
@@ -891,7 +893,7 @@ TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
 
     story_normal(&s, 2);
     s.steps_in_trace = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_until(&s, s.memory.epoch >= 2);
     s.node[1].up = false;
@@ -908,7 +910,7 @@ TEST(a_step_that_never_ends_is_ended_by_its_deadline)
     story_normal(&s, 2);
     share_is_on(1);
     s.node[1].start_hangs = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 30000);
     ck_traced("start mail on server02: timed out after 10000 ms");
@@ -921,7 +923,7 @@ TEST(a_late_end_of_a_step_is_dropped)
     struct group_event late = {.kind = GROUP_EV_STEP_ENDED};
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 50);
     late.u.step_ended.ref = s.run.effect.u.run.ref;
@@ -934,7 +936,7 @@ TEST(a_late_end_of_a_step_is_dropped)
     story_end(&s);
 }
 
-TEST(a_healthy_holder_is_not_failed_over_from)
+TEST(a_healthy_owner_is_not_failed_over_from)
 {
     struct baton_error error;
 
@@ -951,7 +953,7 @@ TEST(an_unfit_or_unknown_node_is_not_promoted)
     struct baton_error error;
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_verdict(&s, 1, GROUP_UNSURE, "clock unknown");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not known to be fit: clock unknown");
@@ -961,10 +963,10 @@ TEST(an_unfit_or_unknown_node_is_not_promoted)
     story_end(&s);
 }
 
-/* The holder serves, badly, and the policy would rather have it on the other server. */
-static enum baton_err leave_holder(struct baton_error *error)
+/* The owner serves, badly, and the policy would rather have it on the other server. */
+static enum baton_err leave_owner(struct baton_error *error)
 {
-    int from = s.group->holder;
+    int from = s.group->owner;
     enum baton_err err;
 
     story_verdict(&s, 1 - from, GROUP_YES, "well");
@@ -982,18 +984,18 @@ TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
     int i;
 
     story_normal(&s, 2);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
     for (i = 0; i < 3; i++) {
         story_pass(&s, minutes * 60000 - 15000);
-        ck_assert_int_eq(leave_holder(&error), BATON_REFUSED);
+        ck_assert_int_eq(leave_owner(&error), BATON_REFUSED);
         ck_assert(
             strstr(error.text, "unplanned moves within a day the service stays on server") != NULL);
         ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
         ck_assert_int_le(group_wake_ms(s.group), s.now_ms + 15000);
         story_pass(&s, 15000);
-        ck_assert_int_eq(leave_holder(&error), BATON_OK);
+        ck_assert_int_eq(leave_owner(&error), BATON_OK);
         minutes *= 4;
     }
     ck_assert_int_eq(group_moves(s.group), 6);
@@ -1011,7 +1013,7 @@ TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
     story_normal(&s, 2);
     s.group->rules.probe[0].own = true;
     for (i = 0; i < 10; i++) {
-        int from = s.group->holder;
+        int from = s.group->owner;
 
         story_verdict(&s, 1 - from, GROUP_YES, "well");
         story_pass(&s, 61000); /* it has served for a minute, and what failed before is forgiven */
@@ -1019,7 +1021,7 @@ TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
         story_verdict(&s, from, GROUP_NO, "smtp failed 3/3");
         ck_assert_int_eq(story_propose(&s, 1 - from, FSM_PROMOTE, "unfit", &error), BATON_OK);
         story_pass(&s, 5000);
-        ck_assert_int_eq(s.group->holder, 1 - from);
+        ck_assert_int_eq(s.group->owner, 1 - from);
         s.group->node[from].health[0].status = GROUP_OK;
     }
     story_end(&s);
@@ -1035,13 +1037,13 @@ TEST(where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom)
     story_normal(&s, 2);
     s.group->rules.probe[0].own = true;
     for (i = 0; i < 3600; i++) {
-        int holder = s.group->holder;
+        int owner = s.group->owner;
 
-        if (holder != GROUP_NOBODY && s.group->move.kind == GROUP_PLAN_NONE) {
-            s.group->node[holder].health[0].status = GROUP_FAIL;
-            story_verdict(&s, 1 - holder, GROUP_YES, "well");
-            story_verdict(&s, holder, GROUP_NO, "smtp failed 3/3");
-            story_propose(&s, 1 - holder, FSM_PROMOTE, "unfit", &error);
+        if (owner != GROUP_NOBODY && s.group->move.kind == GROUP_MOVE_NONE) {
+            s.group->node[owner].health[0].status = GROUP_FAIL;
+            story_verdict(&s, 1 - owner, GROUP_YES, "well");
+            story_verdict(&s, owner, GROUP_NO, "smtp failed 3/3");
+            story_propose(&s, 1 - owner, FSM_PROMOTE, "unfit", &error);
         }
         story_pass(&s, 1000);
     }
@@ -1055,14 +1057,14 @@ TEST(an_operator_lets_a_policy_move_it_again_at_once)
     struct baton_error error;
 
     story_normal(&s, 2);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_REFUSED);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_REFUSED);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, "seen to", &error), BATON_OK);
     ck_assert_int_eq(s.group->n_moves, 0);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
     story_end(&s);
 }
 
@@ -1073,10 +1075,10 @@ static void on_server02(void)
     struct baton_error error;
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_verdict(&s, 0, GROUP_YES, "well again");
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
@@ -1128,7 +1130,7 @@ TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
     story_end(&s);
 }
 
-TEST(a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_serves_on)
+TEST(a_failback_whose_owner_will_not_stop_is_cancelled_and_the_owner_serves_on)
 {
     struct baton_error error;
 
@@ -1142,7 +1144,7 @@ TEST(a_failback_whose_holder_will_not_stop_is_cancelled_and_the_holder_serves_on
     story_end(&s);
 }
 
-TEST(a_holder_that_a_cancelled_failback_stopped_is_started_again)
+TEST(a_owner_that_a_cancelled_failback_stopped_is_started_again)
 {
     struct baton_error error;
 
@@ -1154,7 +1156,7 @@ TEST(a_holder_that_a_cancelled_failback_stopped_is_started_again)
     story_pass(&s, 6000);
     ck_traced("failback to server01 cancelled");
     ck_assert(story_serves(&s, 1));
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
 }
@@ -1164,7 +1166,7 @@ TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unseen)
     struct baton_error error;
 
     story_normal(&s, 3);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_YES, "well again");
@@ -1197,16 +1199,16 @@ TEST(an_operator_moves_a_healthy_service_and_back)
     story_pass(&s, 3000);
     ck_traced("server02 Standby → FailingOver: failover by root: maintenance");
     ck_traced("server01 Active → Standby: confirmed stopped");
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->n_moves, 0);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_OK);
     story_pass(&s, 3000);
     ck_traced("server01 Standby → FailingBack: failback by root");
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server01 is the preferred fit node and holds the baton already");
+    ck_assert_str_eq(error.text, "server01 is the preferred fit node and owns the group already");
     story_end(&s);
 }
 
@@ -1225,7 +1227,7 @@ TEST(an_operator_forces_a_move_to_an_unfit_node_only_with_a_reason)
         story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error), BATON_OK);
     story_pass(&s, 3000);
     ck_traced("server02 Degraded → FailingOver: failover by root: the share check is wrong");
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
@@ -1257,7 +1259,7 @@ TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
     s.step_ms = 400;
     queue = &s.group->node[1].health[1];
     story_order(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error);
-    for (int i = 0; i < 100 && s.group->holder != 1; i++) {
+    for (int i = 0; i < 100 && s.group->owner != 1; i++) {
         story_pass(&s, 100);
     }
     ck_assert_int_eq(s.group->node[1].state, FSM_FAILING_OVER);
@@ -1288,12 +1290,12 @@ TEST(what_had_failed_on_a_standby_says_nothing_once_it_was_started)
     s.step_ms = 400;
     smtp = &s.group->node[1].health[0];
     smtp->status = smtp->last = GROUP_FAIL;
-    holder_fails("smtp failed 3/3: connection refused");
+    owner_fails("smtp failed 3/3: connection refused");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit for 6 s", &error), BATON_OK);
-    for (int i = 0; i < 100 && s.group->holder != 1; i++) {
+    for (int i = 0; i < 100 && s.group->owner != 1; i++) {
         story_pass(&s, 100);
     }
-    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3"); /* a holder must answer */
+    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3"); /* an owner must answer */
     story_pass(&s, 5000);
     ck_traced("server02 FailingOver → Active: failover done");
     ck_assert_msg(!traced("server02 Active → Degraded"), "%s", s.trace);
@@ -1311,9 +1313,9 @@ TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
     story_normal(&s, 2);
     s.step_ms = 400;
     share = &s.group->node[1].health[0];
-    holder_fails("smtp failed 3/3: connection refused");
+    owner_fails("smtp failed 3/3: connection refused");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit for 6 s", &error), BATON_OK);
-    for (int i = 0; i < 100 && s.group->holder != 1; i++) {
+    for (int i = 0; i < 100 && s.group->owner != 1; i++) {
         story_pass(&s, 100);
     }
     story_pass(&s, 50);
@@ -1336,7 +1338,7 @@ TEST(what_had_failed_where_an_operator_moves_by_force_is_not_forgotten)
     story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
     story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
     ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
     ck_assert_int_eq(s.group->forced, 1);
@@ -1362,7 +1364,7 @@ TEST(what_was_chosen_by_force_stays_until_more_fails_there)
     smtp->status = smtp->last = GROUP_FAIL; /* this had not failed then */
     ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "smtp failed", &error), BATON_OK);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->forced, GROUP_NOBODY);
     story_end(&s);
 }
@@ -1377,7 +1379,7 @@ static void choose_by_force(void)
     story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
     story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
 }
 
 static void ck_stays(void)
@@ -1464,7 +1466,7 @@ TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
     story_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
-    s.memory.holder = 0;
+    s.memory.owner = 0;
     story_set_serving(&s, 0, true);
     s.node[1].up = false; /* its probes are fine, but ssh is down from the start */
     story_boot(&s);
@@ -1505,7 +1507,7 @@ TEST(a_paused_group_observes_and_makes_no_move)
     story_normal(&s, 2);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "patch day", &error), BATON_OK);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     ck_traced("server01 Active → Degraded: smtp failed 3/3");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "the group is paused: pause by root: patch day");
@@ -1525,7 +1527,7 @@ static void move_by_hand_in_a_pause(void)
     story_set_serving(&s, 0, false);
     story_set_serving(&s, 1, true); /* moved by hand */
     story_pass(&s, 10000);
-    ck_traced("[unexpected-instance] server02 serves without the baton: paused");
+    ck_traced("[unexpected-instance] server02 runs an unexpected instance: paused");
 }
 
 TEST(after_a_pause_the_group_is_looked_at_afresh)
@@ -1538,12 +1540,12 @@ TEST(after_a_pause_the_group_is_looked_at_afresh)
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 5000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->epoch, 2);
     story_end(&s);
 }
 
-TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_sight)
+TEST(after_a_pause_who_was_seen_serving_last_is_the_owner_though_it_is_out_of_sight)
 {
     struct baton_error error;
 
@@ -1555,7 +1557,7 @@ TEST(after_a_pause_who_was_seen_serving_last_is_the_holder_though_it_is_out_of_s
     ck_assert(story_stopped(&s, 0));
     s.node[1].up = true;
     story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_end(&s);
 }
@@ -1612,23 +1614,23 @@ TEST_EACH(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_las
     story_normal(&s, 2);
     s.node[0].up = false;
     story_set_serving(&s, 0, false); /* it dies */
-    holder_fails("ssh failed 3/3");
+    owner_fails("ssh failed 3/3");
     story_pass(&s, 5000);
     if (_i == 0) {
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "pulled the plug", &error);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error);
     } else {
         s.group->rules.fence_unconfirmed = true;
     }
     story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
     story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     s.group->rules.fence_unconfirmed = false;
     story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
     story_set_serving(&s, 1, false);
     story_pass(&s, 5000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 30000);
-    ck_assert_int_ne(s.group->holder, 0);
+    ck_assert_int_ne(s.group->owner, 0);
     ck_traced("[blocked] server01 is not confirmed stopped");
     story_end(&s);
 }
@@ -1668,7 +1670,7 @@ TEST(a_pause_survives_a_restart)
     story_end(&s);
 }
 
-/* ---- rogues and a holder that does not serve ---- */
+/* ---- rogues and an owner that does not serve ---- */
 
 TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
 {
@@ -1696,7 +1698,7 @@ TEST(a_rogue_that_comes_back_is_stopped_at_once_again)
     story_end(&s);
 }
 
-TEST(in_a_pause_a_rogue_is_stopped_only_where_the_holder_serves_too)
+TEST(in_a_pause_a_rogue_is_stopped_only_where_the_owner_serves_too)
 {
     struct baton_error error;
 
@@ -1720,14 +1722,14 @@ TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
     story_end(&s);
 }
 
-TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
+TEST(a_owner_that_does_not_serve_is_started_again_where_it_is)
 {
     story_normal(&s, 2);
     s.steps_in_trace = true;
     story_set_serving(&s, 0, false); /* somebody removed the address */
     story_pass(&s, 8000);
     story_expect(
-        &s, "server01 Active → Degraded: it holds the baton but does not serve: it is stopped\n"
+        &s, "server01 Active → Degraded: it owns the group but does not serve: it is stopped\n"
             "[remediation] restore on server01 begins: server01 does not serve: it is stopped\n"
             "  start mail on server01\n"
             "  start address on server01\n"
@@ -1736,14 +1738,14 @@ TEST(a_holder_that_does_not_serve_is_started_again_where_it_is)
     story_end(&s);
 }
 
-TEST(a_holder_that_was_restored_is_fit_at_once_and_not_failed_over_from)
+TEST(a_owner_that_was_restored_is_fit_at_once_and_not_failed_over_from)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     story_set_serving(&s, 0, false); /* somebody removed the address */
-    story_until(&s, s.group->move.kind == GROUP_PLAN_RESTORE);
-    story_until(&s, s.group->move.kind != GROUP_PLAN_RESTORE);
+    story_until(&s, s.group->move.kind == GROUP_MOVE_RESTORE);
+    story_until(&s, s.group->move.kind != GROUP_MOVE_RESTORE);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit for 0 s", &error), BATON_REFUSED);
     story_end(&s);
@@ -1756,7 +1758,7 @@ TEST(where_a_restore_fails_the_next_server_is_started)
     s.node[0].start_fails = true;
     story_pass(&s, 15000);
     ck_traced("restore failed");
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
@@ -1786,7 +1788,7 @@ TEST(a_remedy_is_tried_so_often_and_no_more)
     int i;
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     for (i = 0; i < 2; i++) {
         ev.u.remedy.node = ev.u.remedy.remedy = 0;
         ev.u.remedy.why = "smtp failed";
@@ -1814,7 +1816,7 @@ TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
     story_pass(&s, 9000);
     story_set_serving(&s, 0, false);
     story_pass(&s, 2000);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     ck_assert_int_eq(story_feed(&s, &remedy, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "an unreachable server may run the service; it must answer again, or you "
@@ -1828,7 +1830,7 @@ TEST(each_step_is_recorded_with_the_row_that_ordered_it)
     struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     ck_assert_int_eq(story_feed(&s, &remedy, NULL), BATON_OK);
     ck_assert_int_eq(group_decision(s.group)->id, 42);
     story_pass(&s, 1000);
@@ -1848,7 +1850,7 @@ TEST(what_had_failed_before_a_restore_says_nothing_after_it)
     n = &s.group->node[0];
     story_observe(&s, 0, 0, GROUP_FAIL, s.rules.probe[0].fall);
     ck_assert_int_eq(n->health[0].status, GROUP_FAIL);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_set_serving(&s, 0, false);
     story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
     story_pass(&s, 35000);
@@ -1969,7 +1971,7 @@ TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     story_end(&s);
 }
 
-TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
+TEST(a_owner_whose_probe_is_about_to_fail_is_left_to_the_policy)
 {
     story_normal(&s, 2);
     story_observe(&s, 0, 0, GROUP_OK, 2);
@@ -1979,7 +1981,7 @@ TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
     story_expect(&s, ""); /* not yet: whether that counts is known when the next ones are in */
     story_observe(&s, 0, 0, GROUP_FAIL, 2);
     story_expect(&s, "");
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_pass(&s, 2000);
     story_expect(&s, "server01 Active → Degraded: smtp failed 3/3\n");
     story_end(&s);
@@ -1994,7 +1996,7 @@ TEST(a_holder_whose_probe_is_about_to_fail_is_left_to_the_policy)
     story_end(&s);
 }
 
-TEST(a_holder_is_not_left_to_the_policy_for_ever)
+TEST(a_owner_is_not_left_to_the_policy_for_ever)
 {
     story_normal(&s, 2);
     story_observe(&s, 0, 0, GROUP_OK, 2);
@@ -2008,14 +2010,14 @@ TEST(a_holder_is_not_left_to_the_policy_for_ever)
     story_end(&s);
 }
 
-TEST(a_probe_of_the_holder_rests_on_the_others_and_begins_anew)
+TEST(a_probe_of_the_owner_rests_on_the_others_and_begins_anew)
 {
     struct baton_error error;
 
     story_normal(&s, 2);
     ck_assert(!s.group->node[0].health[1].resting && s.group->node[1].health[1].resting);
     s.group->node[0].health[1].status = GROUP_FAIL;
-    holder_fails("queue failed 1/1");
+    owner_fails("queue failed 1/1");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", &error);
     story_pass(&s, 3000);
     ck_assert(s.group->node[0].health[1].resting && !s.group->node[1].health[1].resting);
@@ -2023,10 +2025,11 @@ TEST(a_probe_of_the_holder_rests_on_the_others_and_begins_anew)
     story_end(&s);
 }
 
-TEST(a_probe_of_the_holder_still_rests_on_a_standby_that_was_confirmed_out)
+TEST(a_probe_of_the_owner_still_rests_on_a_standby_that_was_confirmed_out)
 {
     story_normal(&s, 2);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 1, false, "it is off", NULL), BATON_OK);
+    ck_assert_int_eq(
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is off", NULL), BATON_OK);
     ck_assert(s.group->node[1].health[1].resting);
     story_end(&s);
 }
@@ -2040,7 +2043,7 @@ TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
     story_normal(&s, 2);
     s.steps_in_trace = true;
     s.journal_full = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     ck_traced(
         "[blocked] the journal can't be written, so nothing is moved: no space left on device");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
@@ -2061,7 +2064,7 @@ TEST(a_disk_that_fills_as_a_failover_begins_cancels_it_untouched)
     struct baton_error error;
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     s.journal_full = true;
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
     ck_traced("failover to server02 cancelled: the journal can't be written");
@@ -2077,7 +2080,7 @@ static void insist(int rounds)
 
     for (i = 0; i < rounds; i++) {
         story_pass(&s, 500);
-        if (s.group->node[1].state == FSM_STANDBY && s.group->holder != 1) {
+        if (s.group->node[1].state == FSM_STANDBY && s.group->owner != 1) {
             story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
         }
     }
@@ -2094,7 +2097,7 @@ TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
         story_normal(&s, 2);
         base = s.group->seq;
         s.die_at_record = base + kill_at;
-        holder_fails("smtp failed 3/3");
+        owner_fails("smtp failed 3/3");
         story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
         story_pass(&s, 10000);
         killed = s.dead;
@@ -2104,10 +2107,10 @@ TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
         }
         insist(60);
         ck_assert_msg(
-            story_serves(&s, 1) && story_stopped(&s, 0) && s.group->holder == 1 &&
+            story_serves(&s, 1) && story_stopped(&s, 0) && s.group->owner == 1 &&
                 s.group->node[1].state == FSM_ACTIVE,
             "killed at record %lld: server01 %d, server02 %d, holder %d\n%s", (long long)kill_at,
-            story_serves(&s, 0), story_serves(&s, 1), s.group->holder, s.trace);
+            story_serves(&s, 0), story_serves(&s, 1), s.group->owner, s.trace);
         ck_assert_int_ge(s.group->epoch, epoch);
         story_end(&s);
     }
@@ -2122,13 +2125,13 @@ static void ck_one_takes_over(int64_t ms)
 
     while (s.now_ms < until) {
         story_pass(&s, 500);
-        for (i = 0; i < 2 && s.group->holder == GROUP_NOBODY; i++) {
+        for (i = 0; i < 2 && s.group->owner == GROUP_NOBODY; i++) {
             story_propose(&s, i, FSM_PROMOTE, "nobody serves", NULL);
         }
     }
     ck_assert_int_eq(s.two_served, 0);
     ck_assert_int_eq(story_serves(&s, 0) + story_serves(&s, 1), 1);
-    ck_assert_int_eq(s.group->node[s.group->holder].state, FSM_ACTIVE);
+    ck_assert_int_eq(s.group->node[s.group->owner].state, FSM_ACTIVE);
 }
 
 /* The start was sent, its end was never seen: it may come to it when another node serves. */
@@ -2136,7 +2139,7 @@ TEST(a_start_that_was_lost_sight_of_is_stopped_before_another_node_starts)
 {
     story_normal(&s, 2);
     s.node[1].start_lost_ms = 7000;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_pass(&s, 3000);
     story_verdict(&s, 0, GROUP_YES, "well again");
@@ -2148,7 +2151,7 @@ TEST(a_start_that_was_lost_sight_of_is_stopped_before_another_node_starts)
 TEST(a_start_that_a_killed_daemon_left_behind_is_stopped_too)
 {
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_until(&s, story_is_at(&s, GROUP_STEP_START));
     s.node[1].start_lost_ms = 9500;
@@ -2163,7 +2166,7 @@ TEST(an_interrupted_failover_goes_on_after_its_grant)
 {
     story_normal(&s, 2);
     s.steps_in_trace = true;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_until(&s, s.memory.epoch >= 2);
     s.trace[0] = '\0';
@@ -2200,7 +2203,7 @@ TEST(a_hold_of_the_start_ends_when_all_are_seen_stopped)
     s.node[1].up = true;
     story_pass(&s, 5000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     story_end(&s);
 }
 
@@ -2233,7 +2236,7 @@ TEST(the_second_fence_is_tried_where_the_first_fails)
     s.steps_in_trace = true;
     s.node[0].up = false;
     s.node[0].fence_outcome = GROUP_FAIL;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_pass(&s, 60000);
     ck_assert(story_stopped(&s, 1));
@@ -2246,7 +2249,7 @@ TEST(a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant)
 {
     story_normal(&s, 3);
     s.step_ms = 400;
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_set_serving(&s, 2, true);
     story_pass(&s, 1500);
@@ -2264,7 +2267,7 @@ TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
     s.group->node[1].state = FSM_ACTIVE; /* a bug */
     story_pass(&s, 2000);
     ck_traced("[blocked] invariant 1 is broken: a node is Active without the baton");
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "on hold (frozen)") != NULL);
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
@@ -2312,10 +2315,10 @@ static bool only_one_serves(void)
 TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
 {
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     s.write_ms = 5000;
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_until(&s, s.group->holder == 1);
+    story_until(&s, s.group->owner == 1);
     story_set_serving(&s, 0, true);
     s.node[0].stop_fails = true;
     story_pass(&s, 3000);
@@ -2329,7 +2332,7 @@ TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
 TEST(an_interrupted_handover_does_not_join_one_that_was_started_meanwhile)
 {
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
     story_until(&s, s.memory.epoch >= 2);
     story_set_serving(&s, 0, true); /* it started with its machine */
@@ -2353,13 +2356,13 @@ TEST(a_stray_that_is_adopted_takes_the_next_epoch)
     s.node[0].up = false;
     story_set_serving(&s, 0, false);
     story_pass(&s, 3000);
-    story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "plug pulled", &error);
+    story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "plug pulled", &error);
     s.node[0].up = true;
     story_set_serving(&s, 0, true);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->epoch, 2);
-    ck_assert_int_eq(s.memory.holder, 0);
+    ck_assert_int_eq(s.memory.owner, 0);
     story_end(&s);
 }
 
@@ -2375,7 +2378,7 @@ TEST(more_moves_than_the_limit_do_not_freeze_what_an_operator_wants)
     ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);
     story_pass(&s, 3000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }
 
@@ -2386,14 +2389,14 @@ TEST(what_an_operator_moves_counts_for_no_limit_after_a_restart_either)
 
     story_normal(&s, 2);
     for (i = 0; i < 4; i++) {
-        holder_fails("smtp failed 3/3"); /* so that it is a failover */
+        owner_fails("smtp failed 3/3"); /* so that it is a failover */
         story_verdict(&s, 1, i % 2 == 0 ? GROUP_YES : GROUP_NO, "so be it");
         story_verdict(&s, 0, i % 2 == 0 ? GROUP_NO : GROUP_YES, "so be it");
         ck_assert_int_eq(
             story_order(&s, GROUP_CMD_FAILOVER, (i + 1) % 2, false, NULL, &error), BATON_OK);
         story_pass(&s, 3000);
     }
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->n_moves, 0);
     story_boot(&s);
     ck_assert_int_eq(s.group->n_moves, 0);
@@ -2405,13 +2408,13 @@ TEST(moves_that_an_operator_set_aside_are_so_after_a_restart)
     struct baton_error error;
 
     story_normal(&s, 2);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
-    ck_assert_int_eq(leave_holder(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
+    ck_assert_int_eq(leave_owner(&error), BATON_OK);
     story_boot(&s);
     ck_assert_int_eq(s.group->n_moves, 3);
     story_pass(&s, 5000);
-    ck_assert_int_eq(leave_holder(&error), BATON_REFUSED);
+    ck_assert_int_eq(leave_owner(&error), BATON_REFUSED);
     ck_assert_int_eq(
         story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error), BATON_OK);
     story_boot(&s);
@@ -2427,13 +2430,13 @@ TEST(a_resume_during_start_up_keeps_the_record)
     s.memory.seq_max = 1;
     s.memory.paused = true;
     s.memory.epoch = 3;
-    s.memory.holder = 0;
+    s.memory.owner = 0;
     s.node[0].up = false;
     story_boot(&s);
     story_pass(&s, 1000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 15000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->epoch, 3);
     story_end(&s);
 }
@@ -2445,15 +2448,15 @@ TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart_too)
     story_begin(&s, 2);
     s.setup.fencing_tokens = true; /* the nodes are asked first, so nothing is decided yet */
     s.memory = (struct group_memory){.seq_max = 1, .paused = true, .epoch = 3};
-    s.memory.open.id = s.memory.plan_id_max = 7;
-    s.memory.open.kind = GROUP_PLAN_FAILOVER;
+    s.memory.open.id = s.memory.move_id_max = 7;
+    s.memory.open.kind = GROUP_MOVE_FAILOVER;
     story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 1000);
     story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
     story_pass(&s, 15000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
-    ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
+    ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_NONE);
     story_end(&s);
 }
 
@@ -2462,7 +2465,7 @@ TEST(a_grant_with_a_node_that_is_not_out_is_caught)
     struct baton_error error;
 
     story_normal(&s, 2);
-    holder_fails("smtp failed 3/3");
+    owner_fails("smtp failed 3/3");
     story_propose(&s, 1, FSM_PROMOTE, "unfit", &error);
     s.group->checked_epoch = 5; /* as if a higher epoch had been granted before */
     story_pass(&s, 3000);
@@ -2541,6 +2544,6 @@ TEST(a_broken_policy_holds_the_group_until_other_rules_come)
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "group mail: a move is under way: reload when it is over");
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     story_end(&s);
 }

@@ -51,7 +51,7 @@ static void move_to(int node)
     ck_assert_int_eq(
         story_propose(&s, node, node == 0 ? FSM_RECLAIM : FSM_PROMOTE, "an alarm", NULL), BATON_OK);
     story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->holder, node);
+    ck_assert_int_eq(s.group->owner, node);
 }
 
 TEST(an_alarm_moves_nothing_by_itself)
@@ -72,7 +72,7 @@ TEST(an_alarm_moves_nothing_by_itself)
     story_end(&s);
 }
 
-TEST(where_the_policy_says_so_it_may_take_the_baton_from_a_healthy_holder)
+TEST(where_the_policy_says_so_it_may_take_the_baton_from_a_healthy_owner)
 {
     begin();
     ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, NULL), BATON_REFUSED);
@@ -92,9 +92,9 @@ TEST(what_is_said_again_after_the_move_moves_nothing)
     is_down(0);
     move_to(1);
     is_down(0);
-    ck_answer(GROUP_ALERT_NOTHING, "server02 holds the baton");
+    ck_answer(GROUP_ALERT_NOTHING, "server02 owns the group");
     ck_assert(!answer.changed);
-    say(true, 1, "", s.now_ms - 60000); /* of the new holder, but from before it was one */
+    say(true, 1, "", s.now_ms - 60000); /* of the new owner, but from before it was one */
     ck_answer(GROUP_ALERT_NOTHING, "before the last move");
     is_down(1);
     ck_answer(GROUP_ALERT_NOTHING, "before the last move"); /* it is the same alarm */
@@ -106,7 +106,7 @@ TEST(what_is_said_again_after_the_move_moves_nothing)
     story_end(&s);
 }
 
-TEST(without_a_name_it_speaks_of_the_holder_and_counts_once)
+TEST(without_a_name_it_speaks_of_the_owner_and_counts_once)
 {
     begin();
     is_down(GROUP_NOBODY);
@@ -173,7 +173,7 @@ TEST(a_server_is_well_when_all_its_alarms_are_over)
     ck_assert(group_wanted(s.group, 0, FSM_RECLAIM));
     move_to(0);
     all_clear(0);
-    ck_answer(GROUP_ALERT_NOTHING, "server01 holds the baton, and none is preferred");
+    ck_answer(GROUP_ALERT_NOTHING, "server01 owns the group, and none is preferred");
     story_end(&s);
 }
 
@@ -232,15 +232,15 @@ TEST(what_is_under_way_already_or_can_not_be_wants_nothing)
     is_down(0);
     ck_answer(GROUP_ALERT_NOTHING, "a failover away from server01 is under way");
     story_end(&s);
-    story_begin(&s, 2); /* no share is mounted, so nobody holds the baton */
+    story_begin(&s, 2); /* no share is mounted, so nobody owns the group */
     s.rules.probe[0].needed = true;
     story_boot(&s);
     story_pass(&s, 20000);
     s.group->rules.alert_failover = s.group->rules.alert_failback = true;
     is_down(0);
-    ck_answer(GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move away");
+    ck_answer(GROUP_ALERT_NOTHING, "nobody owns the group: there is nothing to move away");
     all_clear(0);
-    ck_answer(GROUP_ALERT_NOTHING, "nobody holds the baton: there is nothing to move back");
+    ck_answer(GROUP_ALERT_NOTHING, "nobody owns the group: there is nothing to move back");
     story_end(&s);
 }
 

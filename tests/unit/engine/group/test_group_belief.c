@@ -48,7 +48,7 @@ TEST(may_run_is_in_the_journal_before_a_start_is_sent)
 {
     s.write_ms = 500;
     order(GROUP_CMD_FAILOVER, 1);
-    story_until(&s, s.group->holder == 1);
+    story_until(&s, s.group->owner == 1);
     ck_assert(group_awaits_journal(s.group));
     story_until(&s, story_is_at(&s, GROUP_STEP_START));
     ck_belief(0, GROUP_CLEAR);
@@ -167,7 +167,7 @@ TEST_EACH(a_fence_or_an_operator_clears_a_node, 2)
     s.group->rules.fence_unconfirmed = true;
     story_power_off(&s, 0);
     story_check(&s, 0);
-    order(_i == 0 ? GROUP_CMD_FAILOVER : GROUP_CMD_CONFIRM_OUT, _i == 0 ? 1 : 0);
+    order(_i == 0 ? GROUP_CMD_FAILOVER : GROUP_CMD_CONFIRM_STOPPED, _i == 0 ? 1 : 0);
     story_pass(&s, 500);
     ck_belief(0, GROUP_CLEAR);
     ck_assert(story_serves(&s, 1));

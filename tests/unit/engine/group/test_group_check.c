@@ -80,7 +80,7 @@ TEST(nothing_wrong_is_found_where_nothing_is_wrong)
     ck_assert_int_eq(fx.count, 2);
 }
 
-TEST(a_holder_that_is_standby)
+TEST(a_owner_that_is_standby)
 {
     wants_run(GROUP_STEP_STOP, 1);
     wants_record(GROUP_REC_NOTE, 1);
@@ -138,14 +138,14 @@ TEST_EACH(a_start_on_a_clear_node_or_beside_one_that_is_not, 2)
 TEST(a_move_of_a_paused_group)
 {
     s.group->paused = true;
-    wants_record(GROUP_REC_PLAN_BEGIN, 1)->plan_kind = GROUP_PLAN_FAILOVER;
+    wants_record(GROUP_REC_MOVE_BEGIN, 1)->move_kind = GROUP_MOVE_FAILOVER;
     breaks(6, "a paused group moves");
 }
 
 TEST(a_grant_in_shadow)
 {
     s.group->shadow = true;
-    wants_record(GROUP_REC_GRANT, 1)->plan_id = 3;
+    wants_record(GROUP_REC_GRANT, 1)->move_id = 3;
     breaks(2, "a group in shadow grants the baton");
     s.group->shadow = false;
 }
@@ -184,7 +184,7 @@ TEST(a_start_ends_the_hold_that_stood_against_it)
     s.group->hold = GROUP_HOLD_TWO_SERVE;
     story_pass(&s, 4000);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
 }
 
 TEST(no_grant_while_a_third_node_is_not_out)
@@ -201,7 +201,7 @@ TEST(no_grant_while_a_third_node_is_not_out)
     s.group->node[2].serving = GROUP_UNSURE;
     story_pass(&s, 5000);
     ck_assert(strstr(s.trace, "server03 is not confirmed stopped") != NULL);
-    ck_assert_int_ne(s.group->holder, 1);
+    ck_assert_int_ne(s.group->owner, 1);
 }
 
 TEST(a_promise_where_there_is_no_store)
@@ -217,7 +217,7 @@ TEST(probes_rest_where_the_policy_says_so)
 {
     s.group->rules.probe[0].on = GROUP_ON_ALL;
     ck_assert(!group_probe_rests(s.group, 0, 0) && !group_probe_rests(s.group, 1, 0));
-    s.group->rules.probe[0].on = GROUP_ON_HOLDER;
+    s.group->rules.probe[0].on = GROUP_ON_OWNER;
     ck_assert(!group_probe_rests(s.group, 0, 0) && group_probe_rests(s.group, 1, 0));
     s.group->rules.probe[0].on = GROUP_ON_OTHERS;
     ck_assert(group_probe_rests(s.group, 0, 0) && !group_probe_rests(s.group, 1, 0));
@@ -266,11 +266,11 @@ TEST(what_is_only_told_is_kept_and_moves_nothing)
 
 static struct group_memory memory;
 
-static void remember(enum group_record_kind kind, int64_t plan_id, const char *name)
+static void remember(enum group_record_kind kind, int64_t move_id, const char *name)
 {
-    struct group_record record = {.kind = kind, .seq = memory.seq_max + 1, .plan_id = plan_id};
+    struct group_record record = {.kind = kind, .seq = memory.seq_max + 1, .move_id = move_id};
 
-    record.plan_kind = GROUP_PLAN_FAILOVER;
+    record.move_kind = GROUP_MOVE_FAILOVER;
     record.epoch = memory.epoch + 1;
     snprintf(record.name, sizeof record.name, "%s", name);
     group_memory_take(&memory, &record, 1000 * record.seq);
@@ -283,18 +283,18 @@ TEST(only_the_newest_of_many_plans_and_moves_are_remembered)
 
     group_memory_init(&memory);
     for (i = 1; i <= GROUP_MOVES_MAX + 1; i++) {
-        remember(GROUP_REC_PLAN_BEGIN, i, "");
+        remember(GROUP_REC_MOVE_BEGIN, i, "");
         remember(GROUP_REC_GRANT, 0, "");
     }
     ck_assert_int_eq(memory.n_moves, GROUP_MOVES_MAX);
-    remember(GROUP_REC_PLAN_END, i - 2, "");
+    remember(GROUP_REC_MOVE_END, i - 2, "");
     ck_assert(memory.open.id == i - 1);
     remember(GROUP_REC_GRANT, i - 1, "");
     remember(GROUP_REC_PAUSE, 0, "");
-    ck_assert(memory.paused && memory.holder == 0);
+    ck_assert(memory.paused && memory.owner == 0);
     remember(GROUP_REC_RELEASE, 0, "");
     remember(GROUP_REC_RESUME, 0, "");
-    ck_assert(!memory.paused && memory.holder == GROUP_NOBODY);
+    ck_assert(!memory.paused && memory.owner == GROUP_NOBODY);
     remember(GROUP_REC_NOTE, 0, GROUP_NOTE_MOVES);
     ck_assert_int_eq(memory.n_moves, 0);
 }
@@ -306,7 +306,7 @@ TEST(alarms_and_drills_are_remembered)
     remember(GROUP_REC_NOTE, 0, "readiness");
     remember(GROUP_REC_DRILL, 0, "began");
     ck_assert_int_eq(memory.alert_wall_ms[0], 1000);
-    ck_assert(memory.drills.open && memory.holder == GROUP_NOBODY);
+    ck_assert(memory.drills.open && memory.owner == GROUP_NOBODY);
     remember(GROUP_REC_NOTE, 0, "all-clear");
     ck_assert_int_eq(memory.alert_wall_ms[0], 0);
 }
@@ -376,9 +376,9 @@ TEST(names_of_what_is_and_of_what_is_not)
     ck_assert_str_eq(group_outcome_name(GROUP_FAIL), "fail");
     ck_assert_str_eq(group_answer_name(GROUP_NO), "no");
     ck_assert_str_eq(group_answer_name((enum group_answer)7), "?");
-    ck_assert_int_eq(group_plan_named("failback"), GROUP_PLAN_FAILBACK);
-    ck_assert_int_eq(group_plan_named("holiday"), GROUP_PLAN_NONE);
-    ck_assert_int_eq(group_plan_named(NULL), GROUP_PLAN_NONE);
+    ck_assert_int_eq(group_move_named("failback"), GROUP_MOVE_FAILBACK);
+    ck_assert_int_eq(group_move_named("holiday"), GROUP_MOVE_NONE);
+    ck_assert_int_eq(group_move_named(NULL), GROUP_MOVE_NONE);
     ck_assert_str_eq(group_step_words(s.group, GROUP_STEP_GRANT, -1, text, sizeof text), "grant");
     strcpy(s.group->rules.resource[0].name, "start mail");
     ck_assert_str_eq(
@@ -389,7 +389,7 @@ TEST(names_of_what_is_and_of_what_is_not)
         ck_assert(group_record_named(group_record_name(kind), &read) && (int)read == kind);
         ck_assert(!group_record_named("holiday", &read));
     }
-    ck_assert_str_eq(fsm_fact_name(FSM_HOLDS), "it holds the baton");
+    ck_assert_str_eq(fsm_fact_name(FSM_HOLDS), "it owns the group");
     ck_assert_str_eq(fsm_fact_name(FSM_HOLDS | FSM_IDLE), "no single fact");
 }
 

@@ -252,7 +252,7 @@ TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
     ck_assert_msg(
         story_stopped(&s, 0) && story_stopped(&s, 1), "the old one may serve: %s", s.trace);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "it is switched off", NULL), BATON_OK);
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "it is switched off", NULL), BATON_OK);
     story_pass(&s, 20000);
     ck_assert_msg(story_serves(&s, 0) || story_serves(&s, 1), "%s", s.trace);
     ck_assert(group_node_answers(s.group, 0));
@@ -273,7 +273,7 @@ TEST(the_old_machine_may_come_back)
     story_verdict(&s, 0, GROUP_YES, "all is well");
     story_pass(&s, 10000);
     ck_assert_ptr_nonnull(strstr(s.trace, "[ready] server01: the old machine answers again"));
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     ck_assert(group_node_answers(s.group, 0));
     story_end(&s);

@@ -89,19 +89,19 @@ TEST(the_effects_of_a_failed_move_can_be_read_before_the_next_move_begins)
     story_until(&s, story_is_at(&s, GROUP_STEP_START));
     ev.u.step_ended.ref = s.run.effect.u.run.ref;
     group_step(s.group, &ev, &s.fx, NULL);
-    ck_assert(s.group->move.kind == GROUP_PLAN_NONE && s.group->move.target == 1);
+    ck_assert(s.group->move.kind == GROUP_MOVE_NONE && s.group->move.target == 1);
     ck_assert_int_eq(group_wake_ms(s.group), s.now_ms);
 }
 
 TEST(a_move_keeps_its_number_over_a_restart_and_the_next_has_a_new_one)
 {
     order(GROUP_CMD_FAILOVER, 1);
-    s.memory.plan_id_max += 5;
+    s.memory.move_id_max += 5;
     story_boot(&s);
     story_pass(&s, 5000);
-    ck_assert_int_eq(s.last[GROUP_REC_PLAN_END].plan_id, 1);
+    ck_assert_int_eq(s.last[GROUP_REC_MOVE_END].move_id, 1);
     order(GROUP_CMD_FAILOVER, 0);
-    ck_assert_int_eq(s.last[GROUP_REC_PLAN_BEGIN].plan_id, 7);
+    ck_assert_int_eq(s.last[GROUP_REC_MOVE_BEGIN].move_id, 7);
 }
 
 TEST(the_reason_of_a_pause_or_a_hold_is_shown_for_as_long_as_it_lasts)
@@ -177,7 +177,7 @@ TEST_EACH(only_the_node_that_served_last_starts_without_a_yes_also_after_a_resta
     group_set_rules(s.group, &s.rules, NULL);
     story_power_off(&s, last);
     story_check(&s, last);
-    order(GROUP_CMD_CONFIRM_OUT, last);
+    order(GROUP_CMD_CONFIRM_STOPPED, last);
     story_boot(&s);
     story_pass(&s, 30000);
     ck_assert_int_eq(group_decision(s.group)->id, 74);

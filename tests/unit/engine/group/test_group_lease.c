@@ -13,17 +13,17 @@
 static struct story s;
 static struct baton_error error;
 
-static void store(int64_t epoch, int holder)
+static void store(int64_t epoch, int owner)
 {
     struct group_event ev = {
         GROUP_EV_STORE, .u.store = {
-                            epoch, epoch, holder, .mine = holder == SELF,
-                            .how = GROUP_PLAN_FAILOVER, .why = "a grant"}};
+                            epoch, epoch, owner, .mine = owner == SELF, .how = GROUP_MOVE_FAILOVER,
+                            .why = "a grant"}};
 
     story_feed(&s, &ev, NULL);
 }
 
-static void receive_lease(enum group_plan_kind how)
+static void receive_lease(enum group_move_kind how)
 {
     struct group_event ev = {
         GROUP_EV_STORE,
@@ -63,28 +63,28 @@ static enum baton_err ask_consent(int64_t epoch)
     return story_feed(&s, &ev, &error);
 }
 
-static void boot(int64_t epoch, int holder)
+static void boot(int64_t epoch, int owner)
 {
     story_boot(&s);
     prove(0, false);
     story_check(&s, SELF);
     prove(LONG_MS, false);
-    store(epoch, holder);
+    store(epoch, owner);
     publish(0, &standby);
     publish(2, &standby);
 }
 
-static void begin(int holder)
+static void begin(int owner)
 {
-    story_set_serving(&s, SELF, holder == SELF);
+    story_set_serving(&s, SELF, owner == SELF);
     story_boot(&s);
     prove(0, false);
     prove(LONG_MS, false);
-    store(1, holder);
+    store(1, owner);
     publish(0, &standby);
     publish(2, &standby);
     story_pass(&s, 20000);
-    ck_assert_int_eq(s.group->node[SELF].state, holder == SELF ? FSM_ACTIVE : FSM_STANDBY);
+    ck_assert_int_eq(s.group->node[SELF].state, owner == SELF ? FSM_ACTIVE : FSM_STANDBY);
     s.trace[0] = '\0';
 }
 
@@ -171,7 +171,7 @@ TEST(a_passed_lease_is_used_at_once_also_in_a_pause_and_before_the_last_owner_re
     begin(2);
     publish(2, &active);
     order(GROUP_CMD_PAUSE, GROUP_NOBODY);
-    receive_lease(GROUP_PLAN_FAILBACK);
+    receive_lease(GROUP_MOVE_FAILBACK);
     story_pass(&s, 500);
     ck_traced("server02 Standby → FailingBack: passed on");
     ck_traced("[completed] failback to server02");
@@ -181,7 +181,7 @@ TEST_EACH(only_the_report_of_an_instance_interrupts_the_start_with_a_passed_leas
 {
     begin(2);
     publish(2, &active);
-    receive_lease(GROUP_PLAN_FAILBACK);
+    receive_lease(GROUP_MOVE_FAILBACK);
     publish(2, &(struct group_member){.serving = GROUP_NO});
     publish(
         2, &(struct group_member){
@@ -227,7 +227,7 @@ TEST(a_lost_lease_interrupts_a_start)
 {
     begin(0);
     s.node[SELF].start_hangs = true;
-    receive_lease(GROUP_PLAN_MOVE);
+    receive_lease(GROUP_MOVE_MANUAL);
     story_pass(&s, 3000);
     prove(0, false);
     story_pass(&s, 500);
@@ -241,7 +241,7 @@ TEST(after_a_failed_stop_the_lease_is_kept_and_its_loss_is_answered_at_once)
     s.node[SELF].stop_fails = true;
     order(GROUP_CMD_FAILOVER, 0);
     story_pass(&s, 5000);
-    ck_assert(s.group->holder == SELF && !group_lets_lease_lapse(s.group));
+    ck_assert(s.group->owner == SELF && !group_lets_lease_lapse(s.group));
     story_verdict(&s, SELF, GROUP_NO, "slow");
     prove(0, false);
     ck_traced("server02 Degraded → Degraded: the lease in the store is gone");
@@ -259,7 +259,7 @@ TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_another_n
     story_set_resource(&s, SELF, 0, GROUP_RESOURCE_FAILED);
     story_until(&s, story_is_at(&s, GROUP_STEP_KILL));
     story_pass(&s, 300);
-    ck_assert_int_eq(s.group->holder, _i == 1 ? GROUP_NOBODY : SELF);
+    ck_assert_int_eq(s.group->owner, _i == 1 ? GROUP_NOBODY : SELF);
     ck_assert(!group_lets_lease_lapse(s.group));
 }
 
@@ -268,7 +268,7 @@ TEST(a_lease_that_is_proven_again_after_the_stop_is_used_again)
     story_boot(&s);
     prove(0, false);
     prove(10000, false);
-    receive_lease(GROUP_PLAN_MOVE);
+    receive_lease(GROUP_MOVE_MANUAL);
     story_pass(&s, 11000);
     ck_traced("the lease in the store is not proven any more; it is stopped");
     ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
@@ -297,7 +297,7 @@ TEST(a_move_is_prepared_stopped_and_passed_on)
     order(GROUP_CMD_FAILOVER, 0);
     story_pass(&s, 5000);
     story_expect_steps(&s, "ask 1, prepare 1, stop address 2, stop mail 2, status 2, grant 1");
-    ck_assert(s.group->holder == 0 && s.memory.epoch == 2 && group_moves(s.group) == 0);
+    ck_assert(s.group->owner == 0 && s.memory.epoch == 2 && group_moves(s.group) == 0);
     ck_assert(!group_serves_by_consent(s.group));
     ck_assert(s.group->peers->passed);
     ck_assert_int_eq(ask_consent(2), BATON_OK);
@@ -358,7 +358,7 @@ TEST(the_lease_of_a_dead_service_is_not_passed_on_before_the_move_is_in_the_jour
     s.write_ms = 2000;
     order(GROUP_CMD_FAILOVER, 0);
     ms_until(GROUP_STEP_GRANT);
-    ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_FAILOVER);
+    ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_FAILOVER);
 }
 
 TEST(a_node_that_is_confirmed_stopped_releases_its_lease)
@@ -371,7 +371,7 @@ TEST(a_node_that_is_confirmed_stopped_releases_its_lease)
     s.store_outcome = GROUP_UNKNOWN;
     story_set_serving(&s, SELF, false);
     story_check(&s, SELF);
-    ck_assert_int_eq(order(GROUP_CMD_CONFIRM_OUT, SELF), BATON_OK);
+    ck_assert_int_eq(order(GROUP_CMD_CONFIRM_STOPPED, SELF), BATON_OK);
     story_pass(&s, 100);
     store(1, SELF); /* The store answers again. */
     story_expect_steps(&s, "release 2, release 2");
@@ -450,7 +450,7 @@ TEST_EACH(a_service_that_may_be_ours_goes_on_until_the_store_has_had_its_time, 3
     story_set_serving(&s, SELF, true);
     story_boot(&s);
     story_check(&s, SELF);
-    ck_assert_int_eq(s.group->peers->holder, GROUP_NOBODY);
+    ck_assert_int_eq(s.group->peers->owner, GROUP_NOBODY);
     ck_assert_int_eq(order(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
     ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
     ck_contains(error.text, "the lease store has not answered yet");
@@ -562,7 +562,7 @@ static void do_anything(int what, int how)
         story_remedy(&s, SELF, how % 3, NULL);
         break;
     default:
-        boot(s.group->epoch, s.group->peers->holder);
+        boot(s.group->epoch, s.group->peers->owner);
     }
 }
 

@@ -113,12 +113,12 @@ static void print_timeline(void)
 #define ck_said(node, part)                                                                        \
     ck_assert_msg(said(node, part) || (print_timeline(), false), "no %s", part)
 
-/* server01 holds the baton and serves, at 20 s. */
+/* server01 owns the group and serves, at 20 s. */
 static void normal(const char *list)
 {
     begin(2, list);
     pass_to(20000);
-    ck_assert(serves(0) && group_of(0)->holder == 0);
+    ck_assert(serves(0) && group_of(0)->owner == 0);
 }
 
 static void to_server02(void)
@@ -163,15 +163,15 @@ static enum baton_err order(int by, enum group_command command, int node)
     return feed(by, event);
 }
 
-static void snapshot(int node, int64_t epoch, int holder, bool mine)
+static void snapshot(int node, int64_t epoch, int owner, bool mine)
 {
     struct group_event event = {.kind = GROUP_EV_STORE};
 
     event.u.store.epoch = epoch;
     event.u.store.granted_at = group_of(node)->peers->known_at;
-    event.u.store.holder = holder;
+    event.u.store.owner = owner;
     event.u.store.mine = mine;
-    event.u.store.how = GROUP_PLAN_FAILOVER;
+    event.u.store.how = GROUP_MOVE_FAILOVER;
     event.u.store.why = "a test";
     feed(node, event);
 }
@@ -183,13 +183,13 @@ static void proven(int node, int64_t ms)
         node, (struct group_event){GROUP_EV_PROVEN, .u.proven.stop_at_ms = ms ? now_ms() + ms : 0});
 }
 
-static enum baton_err ask_consent(int node, int holder, int64_t epoch)
+static enum baton_err ask_consent(int node, int owner, int64_t epoch)
 {
     struct group_event event = {.kind = GROUP_EV_CONSENT};
 
     event.u.consent.until_ms = now_ms() + 10000;
     event.u.consent.epoch = epoch;
-    event.u.consent.holder = holder;
+    event.u.consent.owner = owner;
     return feed(node, event);
 }
 
@@ -210,7 +210,7 @@ static void answer_grant(int node, enum group_outcome outcome)
         ck_assert_msg(strstr(error.text, why) != NULL, "%s", error.text);                          \
     } while (0)
 
-/* ---- What serves without the baton ---- */
+/* ---- What runs an unexpected instance ---- */
 
 static void guardians_work(bool work)
 {
@@ -236,7 +236,7 @@ TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops)
     ck_assert(gets_clients(1));
 }
 
-TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own)
+TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_owners_own)
 {
     struct group *g;
 
@@ -248,7 +248,7 @@ TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_holders_own)
     g->rules.probe[0].on = g->rules.probe[1].on = GROUP_ON_ALL;
     g->node[0].health[0].status = GROUP_FAIL;
     ck_assert(gets_clients(0));
-    g->rules.probe[0].on = GROUP_ON_HOLDER;
+    g->rules.probe[0].on = GROUP_ON_OWNER;
     ck_assert(!gets_clients(0));
 }
 
@@ -258,13 +258,13 @@ TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
     guardians_work(false);
     pass_to(20000);
     ck_assert(serves(0) && !serves(1));
-    ck_said(0, "server01 serves without the baton, which it can't take up");
+    ck_said(0, "server01 runs an unexpected instance, which it can't take up");
     ck_refused(
         order(1, GROUP_CMD_FAILOVER, 1),
-        "server01 serves, and nobody holds the baton: its own Baton takes it up or stops it");
+        "server01 serves, and nobody owns the group: its own Baton takes it up or stops it");
     guardians_work(true);
     pass_to(80000);
-    ck_said(0, "server01 is the holder with epoch 1");
+    ck_said(0, "server01 owns the group with epoch 1");
     ck_assert_int_eq(run_figures(run).outage_ms, 0);
 }
 
@@ -289,7 +289,7 @@ TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it)
     guardians_work(true);
     until(serves(1));
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
-    ck_said(0, "server01 serves without the baton: the active node may still serve");
+    ck_said(0, "server01 runs an unexpected instance: the active node may still serve");
 }
 
 TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
@@ -340,21 +340,22 @@ TEST(nothing_is_stopped_for_a_move_that_the_store_would_refuse)
 TEST(what_is_another_batons_is_refused_with_its_name)
 {
     to_server02();
-    ck_refused(group_may(group_of(0), 0, FSM_RECLAIM, &error), "server02 holds the baton: its own");
-    ck_refused(order(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 holds the baton: its own");
+    ck_refused(group_may(group_of(0), 0, FSM_RECLAIM, &error), "server02 owns the group: its own");
+    ck_refused(order(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
     ck_refused(group_may_remedy(group_of(0), 1, 0, &error), "server02 is managed by its own");
     ck_refused(
         order(0, GROUP_CMD_MAINTENANCE, 1), "managed by its own Baton: run the command there");
-    ck_refused(order(0, GROUP_CMD_CONFIRM_OUT, 1), "with a lease store nobody has to be confirmed");
+    ck_refused(
+        order(0, GROUP_CMD_CONFIRM_STOPPED, 1), "with a lease store nobody has to be confirmed");
 }
 
-TEST(what_an_operator_orders_from_an_unfit_holder_counts_as_no_failover)
+TEST(what_an_operator_orders_from_an_unfit_owner_counts_as_no_failover)
 {
     normal("");
     feed(
         0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
     ck_assert_int_eq(order(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
-    ck_assert_int_eq(group_grant_kind(group_of(0)), GROUP_PLAN_MOVE);
+    ck_assert_int_eq(group_grant_kind(group_of(0)), GROUP_MOVE_MANUAL);
 }
 
 TEST(without_the_store_nothing_is_passed_on)
@@ -455,10 +456,10 @@ TEST(consent_keeps_a_free_baton_untaken)
     pass_to(35500);
     ck_refused(
         group_may(group_of(1), 1, FSM_PROMOTE, &error),
-        "server02 waits 1 s more, because another node may still hold the baton");
+        "server02 waits 1 s more, because another node may still own the group");
     pass_to(38500);
     ck_assert(serves(1));
-    ck_refused(ask_consent(1, 0, 1), "server02 holds the baton itself");
+    ck_refused(ask_consent(1, 0, 1), "server02 owns the group itself");
 }
 
 TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
@@ -495,7 +496,7 @@ TEST(a_baton_that_is_not_passed_waits_until_the_consent_is_over)
     normal("");
     ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
     snapshot(1, 2, 1, true);
-    ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
+    ck_assert_int_eq(group_of(1)->owner, GROUP_NOBODY);
 }
 
 /* ---- Snapshots and answers in a strange order ---- */
@@ -506,7 +507,7 @@ TEST(a_daemon_that_comes_back_waits_until_it_has_looked)
     pass_to(21000);
     proven(0, 4000);
     snapshot(0, 1, 0, true);
-    ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
+    ck_assert_int_eq(group_of(0)->owner, GROUP_NOBODY);
 }
 
 TEST(the_guardian_stands_for_what_serves_until_its_lease_is_taken_up)
@@ -523,10 +524,10 @@ TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot)
 {
     normal("");
     proven(0, 0);
-    ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
+    ck_assert_int_eq(group_of(0)->owner, GROUP_NOBODY);
     proven(0, 4000); /* of a new lease */
     snapshot(0, 1, 0, true);
-    ck_assert(group_of(0)->holder == GROUP_NOBODY && !group_of(0)->peers->mine);
+    ck_assert(group_of(0)->owner == GROUP_NOBODY && !group_of(0)->peers->mine);
 }
 
 TEST_EACH(a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_came, 3)
@@ -541,7 +542,7 @@ TEST_EACH(a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_came
         group_of(1)->peers->lease_ms = now_ms(); /* so long did the answer take */
     }
     answer_grant(1, GROUP_OK);
-    ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
+    ck_assert_int_eq(group_of(1)->owner, GROUP_NOBODY);
     ck_assert(_i == 2 || !group_of(1)->peers->mine);
 }
 
@@ -558,7 +559,7 @@ TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
 {
     ask_for_grant();
     snapshot(1, 2, 1, true);
-    ck_assert_int_eq(group_of(1)->holder, GROUP_NOBODY);
+    ck_assert_int_eq(group_of(1)->owner, GROUP_NOBODY);
     pass_to(now_ms() + 2000);
     ck_assert(serves(1));
     ck_assert_int_eq(group_of(1)->epoch, 2);
@@ -568,12 +569,12 @@ TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
 TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
 {
     ask_for_grant();
-    group_of(1)->peers->holder = 0;
+    group_of(1)->peers->owner = 0;
     ck_assert_ptr_nonnull(peer_begin_step(group_of(1)));
     ask_to_pass();
-    group_of(0)->holder = GROUP_NOBODY;
+    group_of(0)->owner = GROUP_NOBODY;
     answer_grant(0, GROUP_UNKNOWN);
-    ck_assert_int_eq(group_of(0)->holder, GROUP_NOBODY);
+    ck_assert_int_eq(group_of(0)->owner, GROUP_NOBODY);
 }
 
 TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
@@ -593,7 +594,7 @@ TEST(the_store_refuses_to_pass_it_on_and_it_stays)
 {
     ask_to_pass();
     answer_grant(0, GROUP_FAIL);
-    ck_assert_int_eq(group_of(0)->holder, 0);
+    ck_assert_int_eq(group_of(0)->owner, 0);
 }
 
 TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
@@ -608,12 +609,12 @@ TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
     ck_assert(serves(1));
 }
 
-TEST(the_store_names_another_holder_while_something_runs_here)
+TEST(the_store_names_another_owner_while_something_runs_here)
 {
     normal("at(21, bring_down('server01', 'address'))");
-    until(group_of(0)->move.kind != GROUP_PLAN_NONE);
+    until(group_of(0)->move.kind != GROUP_MOVE_NONE);
     snapshot(0, 2, 1, false);
-    ck_assert_int_eq(group_of(0)->holder, 1);
+    ck_assert_int_eq(group_of(0)->owner, 1);
     ck_said(0, "the store names another holder");
 }
 
@@ -652,14 +653,14 @@ TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
     ck_assert_str_eq(fx.effect[0].u.record.text, "not begun: the lease is not proven");
 }
 
-TEST(a_holder_whose_journal_hangs_gives_up_a_dead_service)
+TEST(a_owner_whose_journal_hangs_gives_up_a_dead_service)
 {
     normal("at(21, bring_down('server01', 'address'), crash_service 'server01')");
     run_sim(run)->record_ms = GROUP_DAY_MS;
     pass_to(49000);
     ck_assert(!group_lets_lease_lapse(group_of(0)));
     until(group_lets_lease_lapse(group_of(0)));
-    ck_said(0, "does not hold the baton any more: it does not serve, and can't hand over");
+    ck_said(0, "does not own the group any more: it does not serve, and can't hand over");
     /* Only once it is seen stopped: a guardian whose stop reports success feeds the watchdog on. */
     group_of(0)->peers->watchdog = true;
     group_of(0)->node[0].belief = GROUP_MAY_RUN;

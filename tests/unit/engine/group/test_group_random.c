@@ -46,8 +46,8 @@ static void give_up(const char *what)
     int i;
 
     story_say(
-        &s, "holder %s, hold %s, paused %d, move %s, row %d\n", group_node_name(g, g->holder),
-        group_hold_name(g->hold), g->paused, group_plan_name(g->move.kind), group_decision(g)->id);
+        &s, "holder %s, hold %s, paused %d, move %s, row %d\n", group_node_name(g, g->owner),
+        group_hold_name(g->hold), g->paused, group_move_name(g->move.kind), group_decision(g)->id);
     for (i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
@@ -232,7 +232,7 @@ static void command(int node)
     enum group_command what = (enum group_command)below(GROUP_CMD_MAINTAINED + 1);
     bool force = chance(20);
 
-    if (what == GROUP_CMD_CONFIRM_OUT && (!s.node[node].off || s.node[node].up)) {
+    if (what == GROUP_CMD_CONFIRM_STOPPED && (!s.node[node].off || s.node[node].up)) {
         return; /* nobody confirms what is not true */
     }
     if (what == GROUP_CMD_PAUSE && chance(60)) {
@@ -340,7 +340,7 @@ static void sane_policy(void)
     const struct group *g = s.group;
     int i;
 
-    if (g->holder != GROUP_NOBODY && g->node[g->holder].fit != GROUP_NO) {
+    if (g->owner != GROUP_NOBODY && g->node[g->owner].fit != GROUP_NO) {
         return;
     }
     for (i = 0; i < g->n_nodes; i++) {
@@ -359,8 +359,8 @@ static bool all_is_well(void)
     for (i = 0; i < g->n_nodes; i++) {
         serving += !story_stopped(&s, i);
     }
-    return serving == 1 && g->holder != GROUP_NOBODY && story_serves(&s, g->holder) &&
-           g->node[g->holder].state == FSM_ACTIVE && g->hold == GROUP_HOLD_NONE && !g->paused &&
+    return serving == 1 && g->owner != GROUP_NOBODY && story_serves(&s, g->owner) &&
+           g->node[g->owner].state == FSM_ACTIVE && g->hold == GROUP_HOLD_NONE && !g->paused &&
            !group_is_busy(g);
 }
 

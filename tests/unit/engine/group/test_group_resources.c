@@ -107,12 +107,13 @@ TEST(a_foreign_listener_is_named_and_blocks_a_start_but_causes_no_kill_or_fence)
     story_pass(&s, 60000);
     ck_assert_int_eq(fail_over(), BATON_REFUSED);
     ck_traced("[blocked] server01 is not confirmed stopped: pid 7 listens on port 25");
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "x", NULL), BATON_REFUSED);
+    ck_assert_int_eq(
+        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "x", NULL), BATON_REFUSED);
     story_expect_steps(&s, "");
     s.node[0].listener = NULL;
     story_pass(&s, 10000);
-    ck_assert(s.group->holder >= 0 && s.group->node[s.group->holder].whole);
-    ck_assert_int_eq(s.group->node[s.group->holder].serving, GROUP_YES);
+    ck_assert(s.group->owner >= 0 && s.group->node[s.group->owner].whole);
+    ck_assert_int_eq(s.group->node[s.group->owner].serving, GROUP_YES);
 }
 
 TEST(a_listener_that_survives_the_stop_list_blocks_until_its_node_is_confirmed_off)
@@ -123,7 +124,7 @@ TEST(a_listener_that_survives_the_stop_list_blocks_until_its_node_is_confirmed_o
     story_expect_steps(&s, "stop web 1, stop address 1, stop db 1, status 1");
     story_power_off(&s, 0);
     story_check(&s, 0);
-    story_order(&s, GROUP_CMD_CONFIRM_OUT, 0, false, "it is off", NULL);
+    story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "it is off", NULL);
     story_pass(&s, 10000);
     ck_assert(story_serves(&s, 1));
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);

@@ -22,7 +22,7 @@ static void begin(int n_nodes)
     s.steps_in_trace = true;
     s.memory.seq_max = 1;
     s.memory.epoch = 7;
-    s.memory.holder = 0;
+    s.memory.owner = 0;
     story_set_serving(&s, 0, true);
     story_boot(&s);
     story_pass(&s, 3000);
@@ -55,14 +55,14 @@ TEST(a_failover_ends_at_its_first_step_and_is_told_once)
             "for 6 s: smtp failed 3/3\n");
     ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
     ck_assert_int_eq(s.group->epoch, 7);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->n_moves, 0);
-    ck_assert_int_eq(s.group->would->kind, GROUP_PLAN_FAILOVER);
+    ck_assert_int_eq(s.group->would->kind, GROUP_MOVE_FAILOVER);
     ck_assert(s.group->would->from == 0 && s.group->would->target == 1);
     ck_assert_int_eq(s.group->would->at_ms, s.now_ms - 61000);
     ck_contains(s.group->would->why, "server01 unfit for 6 s");
     ck_assert_str_eq(s.group->would->end, "stop address on server01: would run it");
-    ck_assert_int_eq(s.memory.open.kind, GROUP_PLAN_NONE);
+    ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_NONE);
     story_end(&s);
 }
 
@@ -110,7 +110,7 @@ TEST(the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue)
     story_set_serving(&s, 1, true);
     story_pass(&s, 3000);
     ck_traced("server01 Degraded → Degraded: something else has moved the service");
-    ck_traced("[adopted] server02 is the holder with epoch 8");
+    ck_traced("[adopted] server02 owns the group with epoch 8");
     ck_assert(!traced("[unexpected-instance]") && !traced("  stop"));
     story_verdict(&s, 0, GROUP_YES, "all well");
     story_pass(&s, 3000);
@@ -126,16 +126,16 @@ TEST(the_node_that_is_seen_serving_is_followed_and_never_called_a_rogue)
     story_end(&s);
 }
 
-TEST(a_holder_that_vanished_is_followed_to_the_node_that_serves)
+TEST(a_owner_that_vanished_is_followed_to_the_node_that_serves)
 {
     begin(3);
     s.node[0].up = false;
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     story_set_serving(&s, 0, false);
     story_set_serving(&s, 2, true);
     story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->holder, 2);
+    ck_assert_int_eq(s.group->owner, 2);
     ck_assert_int_eq(s.group->node[2].state, FSM_ACTIVE);
     ck_assert(!traced("[unexpected-instance]") && !traced("  stop"));
     story_end(&s);
@@ -153,7 +153,7 @@ TEST(what_happens_outside_ends_a_decision_under_way)
     s.trace[0] = '\0';
     story_pass(&s, 3000);
     ck_traced("[shadowed] would have failed over from server01 to server02, epoch 8");
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     story_pass(&s, 20000);
     ck_assert(!traced("[stale]"));
@@ -171,7 +171,7 @@ TEST(two_that_go_on_serving_are_told_of_and_left_alone)
         &s, "  stop address on server02\n"
             "[shadowed] would have stopped it on server02: the service also runs on another "
             "server; Baton stops it there, even in a pause\n");
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     story_set_serving(&s, 1, false);
     story_pass(&s, 3000);
     story_set_serving(&s, 1, true);
@@ -186,7 +186,7 @@ TEST(a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold)
     begin(2);
     story_set_serving(&s, 1, true);
     s.step_ms = 8000;
-    story_until(&s, s.group->move.kind != GROUP_PLAN_NONE);
+    story_until(&s, s.group->move.kind != GROUP_MOVE_NONE);
     s.node[1].up = false;
     story_pass(&s, 120000);
     ck_assert_str_eq(s.group->would->end, "stop address on server02: would run it");
@@ -195,7 +195,7 @@ TEST(a_second_one_that_dies_before_it_is_stopped_is_told_of_without_a_hold)
     story_end(&s);
 }
 
-TEST(a_dead_holder_that_cannot_be_confirmed_out_is_told_without_a_hold)
+TEST(a_dead_owner_that_cannot_be_confirmed_out_is_told_without_a_hold)
 {
     begin(2);
     s.node[0].up = false;
@@ -227,7 +227,7 @@ TEST(a_fence_is_only_told_of)
     ck_assert_int_eq(want_failover(1), BATON_OK);
     story_pass(&s, 30000);
     ck_assert_str_eq(s.group->would->end, "fence: power on server01: would run it");
-    ck_assert_int_eq(s.group->holder, 0);
+    ck_assert_int_eq(s.group->owner, 0);
     ck_assert(story_serves(&s, 0));
     story_end(&s);
 }
@@ -247,7 +247,7 @@ TEST(a_failover_from_a_dead_service_is_not_followed_by_a_restart)
     story_end(&s);
 }
 
-TEST(a_holder_that_does_not_serve_is_told_of_once_until_it_served_again)
+TEST(a_owner_that_does_not_serve_is_told_of_once_until_it_served_again)
 {
     begin(2);
     story_set_serving(&s, 0, false);
@@ -295,11 +295,11 @@ TEST(nobody_serves_at_the_start_then_the_start_is_told_and_who_serves_is_followe
               "serving, so Baton starts the next server");
     ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
     ck_assert_int_eq(
-        story_propose(&s, 0, FSM_PROMOTE, "nobody holds the baton", NULL), BATON_REFUSED);
+        story_propose(&s, 0, FSM_PROMOTE, "nobody owns the group", NULL), BATON_REFUSED);
     s.trace[0] = '\0';
     story_set_serving(&s, 1, true);
     story_pass(&s, 3000);
-    ck_traced("[adopted] server02 is the holder with epoch 1");
+    ck_traced("[adopted] server02 owns the group with epoch 1");
     story_end(&s);
 }
 
@@ -311,7 +311,7 @@ TEST(a_restart_follows_who_serves_though_the_record_names_one_that_cannot_be_see
     story_set_serving(&s, 1, true);
     story_boot(&s);
     story_pass(&s, 15000);
-    ck_assert_int_eq(s.group->holder, 1);
+    ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
     story_end(&s);
 }
@@ -322,9 +322,9 @@ TEST(what_a_real_one_left_half_done_is_not_gone_on_with)
     s.setup.shadow = s.steps_in_trace = true;
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
-    s.memory.holder = s.memory.open.target = 1;
-    s.memory.open.id = s.memory.plan_id_max = 5;
-    s.memory.open.kind = GROUP_PLAN_FAILOVER;
+    s.memory.owner = s.memory.open.target = 1;
+    s.memory.open.id = s.memory.move_id_max = 5;
+    s.memory.open.kind = GROUP_MOVE_FAILOVER;
     story_boot(&s);
     story_pass(&s, 60000);
     ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));

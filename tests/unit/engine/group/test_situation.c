@@ -36,7 +36,7 @@ static const char *words(const struct situation *now, const struct decision_row 
 
     used = (size_t)snprintf(
         text, sizeof text, "row %d; holder %d, target %d, stuck %d, worked %d, leaves %d", row->id,
-        now->holder, now->target, now->stuck, now->worked, now->leaves);
+        now->owner, now->target, now->stuck, now->worked, now->leaves);
     for (i = 0; i < now->n_servers; i++) {
         const struct situation_server *s = &now->server[i];
 
@@ -116,7 +116,7 @@ static void try_group(struct situation *now)
 {
     int flags;
 
-    for (now->holder = GROUP_NOBODY; now->holder < SERVERS; now->holder++) {
+    for (now->owner = GROUP_NOBODY; now->owner < SERVERS; now->owner++) {
         for (now->target = GROUP_NOBODY; now->target < SERVERS; now->target++) {
             for (now->stuck = GROUP_NOBODY; now->stuck < SERVERS; now->stuck++) {
                 for (flags = 0; flags < 128; flags++) {
@@ -164,7 +164,7 @@ static const struct situation three = {
         {{.seen = true, .clear = true},
          {.seen = true, .clear = true},
          {.seen = true, .clear = true}},
-    .holder = GROUP_NOBODY,
+    .owner = GROUP_NOBODY,
     .ordered = GROUP_NOBODY,
     .target = GROUP_NOBODY,
     .worked = GROUP_NOBODY,
@@ -201,11 +201,11 @@ TEST(where_nobody_serves_the_best_place_is_started)
     gives(&now, 50, GROUP_NOBODY);
 }
 
-TEST(a_holder_that_serves_is_left_only_if_somebody_wants_that)
+TEST(a_owner_that_serves_is_left_only_if_somebody_wants_that)
 {
     struct situation now = three;
 
-    now.holder = 1;
+    now.owner = 1;
     now.server[1] = kinds[0];
     gives(&now, 40, GROUP_NOBODY);
     now.target = 2;
@@ -227,7 +227,7 @@ TEST(who_stands_in_the_way_is_fenced)
 {
     struct situation now = three;
 
-    now.holder = 0;
+    now.owner = 0;
     now.server[0] = (struct situation_server){.silent = true};
     gives(&now, 62, 0);
     now.may_fence = true;

@@ -139,7 +139,7 @@ static void start(const char *name)
     struct controller_setup setup = {.world = sim_instance_world(sim, SIM_CONTROLLER)};
     struct baton_error error = {BATON_OK, ""};
 
-    setup.memory = (struct group_memory){.holder = GROUP_NOBODY};
+    setup.memory = (struct group_memory){.owner = GROUP_NOBODY};
     setup.policy = load(name, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
     controller = controller_new(&setup);
@@ -171,9 +171,9 @@ static void ck_has_not(const char *part)
     ck_assert_msg(strstr(sim->trace, part) == NULL, "\"%s\" in\n%s", part, sim->trace);
 }
 
-static void ck_holder(int node)
+static void ck_owner(int node)
 {
-    ck_assert_msg(controller_group(controller)->holder == node, "%s", sim->trace);
+    ck_assert_msg(controller_group(controller)->owner == node, "%s", sim->trace);
 }
 
 /* Some verdict on some edge says so. */
@@ -198,7 +198,7 @@ TEST(postfix_restarts_a_dead_service_in_place_and_nothing_moves)
     sim_run(sim, 120000);
     ck_has("restart in place on server01");
     ck_has_not("FailingOver");
-    ck_holder(0);
+    ck_owner(0);
     tear_down();
 }
 
@@ -212,14 +212,14 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     ck_has("server02 Standby → FailingOver: server01 unfit for");
     ck_has("imap failed 3 times: connection refused");
     ck_has("server02 FailingOver → Active");
-    ck_holder(1);
+    ck_owner(1);
     inject(SIM_OBEY, 0);
     up(0, "service", true);
     sim_run(sim, 600000);
     ck_why("server01 fit for");
     sim_run(sim, 800000);
     ck_has("server01 FailingBack → Active");
-    ck_holder(0);
+    ck_owner(0);
     tear_down();
 }
 
@@ -238,7 +238,7 @@ TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
     tear_down();
 }
 
-TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_holder)
+TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_owner)
 {
     set_up();
     set("every", "0.2");
@@ -265,18 +265,18 @@ TEST(postfix_stays_when_the_share_fails_everywhere)
     sim_run(sim, 200000);
     ck_has("share failed on all nodes: there is no better place");
     ck_has_not("FailingOver");
-    ck_holder(0);
+    ck_owner(0);
     tear_down();
 }
 
-TEST(postfix_moves_when_the_share_fails_on_the_holder_alone)
+TEST(postfix_moves_when_the_share_fails_on_the_owner_alone)
 {
     set_up();
     start_hot();
     up(0, "share", false);
     sim_run(sim, 200000);
     ck_has("server02 Standby → FailingOver: server01 unfit for");
-    ck_holder(1);
+    ck_owner(1);
     tear_down();
 }
 
@@ -288,7 +288,7 @@ TEST(postfix_holds_when_a_dead_primary_can_not_be_seen_out)
     sim_run(sim, 300000);
     ck_has("server01 is not confirmed stopped");
     ck_has_not("restart in place");
-    ck_holder(0);
+    ck_owner(0);
     tear_down();
 }
 
@@ -302,7 +302,7 @@ TEST(postfix_fences_a_dead_primary_where_it_is_told_to)
     sim_run(sim, 200000);
     ck_has("hook fence on server01");
     ck_has("server02 FailingOver → Active");
-    ck_holder(1);
+    ck_owner(1);
     tear_down();
 }
 
@@ -322,7 +322,7 @@ TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
     ck_has("server02 FailingOver → Active");
     ck_assert(!is_up(0, "service:postfix") && !is_up(0, "service:dovecot"));
     ck_assert(is_up(1, "service:postfix") && is_up(1, "service:dovecot"));
-    ck_holder(1);
+    ck_owner(1);
     tear_down();
 }
 
@@ -340,7 +340,7 @@ TEST(the_default_policy_moves_a_unit_with_its_address)
     ck_has("stop postgresql.service on server01");
     ck_has("start postgresql.service on server02");
     ck_has("server02 FailingOver → Active");
-    ck_holder(1);
+    ck_owner(1);
     tear_down();
 }
 
@@ -387,7 +387,7 @@ TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
     ck_order(order);
     ck_assert(!is_up(0, "service:MailService") && !is_up(0, "service:pool-SmarterMail"));
     ck_assert(is_up(1, "service:MailService") && is_up(1, "service:pool-SmarterMail"));
-    ck_holder(1);
+    ck_owner(1);
     tear_down();
 }
 
@@ -400,7 +400,7 @@ TEST(smartermail_starts_only_the_pool_where_only_that_was_stopped)
     sim_run(sim, 300000);
     ck_has("restart in place on server01");
     ck_assert(is_up(0, "service:pool-SmarterMail"));
-    ck_holder(0);
+    ck_owner(0);
     tear_down();
 }
 
@@ -417,7 +417,7 @@ TEST(smartermail_on_linux_moves_its_unit_with_the_address)
     ck_has("stop smartermail.service on server01");
     ck_has("start smartermail.service on server02");
     ck_has("server02 FailingOver → Active");
-    ck_holder(1);
+    ck_owner(1);
     tear_down();
 }
 
@@ -434,7 +434,7 @@ TEST(smartermail_is_held_where_no_port_is_watched)
     sim_serves_at_start(sim, 0);
     start("smartermail-linux.lua");
     sim_run(sim, 100000);
-    ck_holder(0);
+    ck_owner(0);
     tear_down();
 }
 

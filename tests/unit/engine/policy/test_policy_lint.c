@@ -96,8 +96,8 @@ static const char *policy_with(const char *keys)
         {"probes", "probes = { smtp = probe.smtp {} },"},
         {"health", "health = function(node) return node.smtp.ok end,"},
         {"transitions",
-         "transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) },"
-         " { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(60) } },"},
+         "transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) },"
+         " { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(60) } },"},
         {"resources", "resources = kind {},"},
     };
     static char text[4096];
@@ -141,7 +141,8 @@ static const struct {
     {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
      "test.lua:10: ", "probe imap: neither health nor a guard or remediation ever reads it"},
     {"look_fall = 1,", "test.lua:6: ", "look_fall = 1"},
-    {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_fit_for(0) } },",
+    {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(0) } "
+     "},",
      "test.lua:10: ", "this failback is wanted (\"server01 preferred, fit for 0 s\") as soon as"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = function() return true end } "
      "},",
@@ -185,8 +186,9 @@ static const struct {
     {"probes = { smtp = probe.smtp { every = 3 * 1000 } },", "9: every: 3000 looks like milli"},
     {"\nsettle = 10000,", "10: settle: 10000 looks like milliseconds"},
     {"fence = {\naction { run = run, deadline = 30000 } },", "10: deadline: 30000 looks"},
-    {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = holder_unfit_for(5000) } },",
-     "10: holder_unfit_for: 5000 looks like milliseconds"},
+    {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = active_unhealthy_for(5000) } "
+     "},",
+     "10: active_unhealthy_for: 5000 looks like milliseconds"},
     {"resources = kind { start = function(node)\nsleep(250) end },",
      "10: sleep: 250 looks like milliseconds"},
     {"resources = kind { kill = function(node)\nsleep(250) end },", "10: sleep: 250 looks like"},
@@ -286,7 +288,7 @@ static const char *const fine[] = {
     /* read by what comes after another one has failed */
     "probes = { smtp = probe.smtp {}, imap = probe.imap {}, pop = probe.pop3 {} },\n"
     "health = function(node) return node.smtp.ok and node.imap.ok and node.pop.ok end,",
-    /* read by a guard only, and only while the holder is unfit */
+    /* read by a guard only, and only while the owner is unfit */
     "probes = { smtp = probe.smtp {}, lan = probe.tcp { port = 1, fall = 1 } },\n"
     "transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
     "  local holder = group.holder\n"
@@ -304,7 +306,8 @@ static const char *const fine[] = {
     "health = function(node) local smtp = node.smtp return not node.holds or smtp.ok end,",
     /* long times in whole minutes or hours */
     "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
-    "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(18000) } },",
+    "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(18000) } "
+    "},",
     /* a second way to ask, if the first gets no answer */
     "resources = kind { status = function(n) return state(run(n)) or state(run(n)) end },",
 };

@@ -28,8 +28,8 @@ TEST(reads_the_table)
               "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
               "    on = 'any' } },\n"
               "  transitions = {\n"
-              "    { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(1) },\n"
-              "    { from = 'Standby', to = 'FailingBack', when = preferred_fit_for(2) } },\n"
+              "    { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) },\n"
+              "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(2) } },\n"
               "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
               "  unconfirmed = 'fence', fence = { stop }, settle = 0, "
               "look_fall = 1 }");
@@ -40,7 +40,7 @@ TEST(reads_the_table)
     ck_assert(table->probe[1].scripted);
     ck_assert_str_eq(table->rules.probe[2].name, "smtp");
     ck_assert_int_eq(table->rules.probe[2].fall, 2);
-    ck_assert_int_eq(table->rules.probe[2].on, GROUP_ON_HOLDER);
+    ck_assert_int_eq(table->rules.probe[2].on, GROUP_ON_OWNER);
     ck_assert_int_eq(table->probe[2].timeout_ms, 500);
     ck_assert(!table->probe[2].scripted);
     request = policy_probe_request(fake_policy, 0, 1);

@@ -166,7 +166,7 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
     snprintf(node->fit_why, sizeof node->fit_why, "fit");
     snprintf(node->serving_why, sizeof node->serving_why, "seen");
     node->belief = GROUP_CLEAR;
-    fake_group->holder = 1;
+    fake_group->owner = 1;
     fake_group->epoch = 3;
     fake_group->paused = true;
     fake_group->n_moves = 1;

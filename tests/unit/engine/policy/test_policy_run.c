@@ -99,8 +99,8 @@ TEST(a_guard_says_when_to_ask_again)
     struct policy_verdict verdict;
 
     fake_load(fake_with("transitions = { { from = 'Standby', to = 'FailingOver',\n"
-                        "when = holder_unfit_for(6) } }"));
-    fake_group->holder = 0;
+                        "when = active_unhealthy_for(6) } }"));
+    fake_group->owner = 0;
     fake_group->now_ms = 10000;
     fake_group->node[0].fit = GROUP_NO;
     fake_group->node[0].fit_since_ms = 6000;

@@ -298,7 +298,7 @@ TEST_EACH(ends_cleanly, read_scripts())
     ck_assert_msg(try_load(text) == BATON_OK, "%s: %s", s->name, fake_error.text);
     setup.site = policy_of_site(fake_policy);
     setup.rules = &policy_table(fake_policy)->rules;
-    setup.memory.holder = GROUP_NOBODY;
+    setup.memory.owner = GROUP_NOBODY;
     fake_group = group_new(&setup);
     policy_bind(fake_policy, fake_group);
     run_verdicts(s);

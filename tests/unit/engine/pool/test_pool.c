@@ -112,7 +112,7 @@ static void grant(int i, int g, int64_t epoch)
         .seq = ++instance[i].seq[g],
         .node = 1,
         .epoch = epoch,
-        .plan_id = 7};
+        .move_id = 7};
 
     snprintf(one.name, sizeof one.name, "00000000000000ab");
     world->ops->record(world, group_name[g], NULL, &one, 1, on_recorded, &instance[i]);
@@ -336,7 +336,7 @@ TEST(who_dies_leaves_its_groups_and_what_it_knew)
     for (int i = 0; i < INSTANCES; i += 2) {
         if (instance[i].runs[g]) {
             ck_assert_int_eq(instance[i].memory[g].epoch, 8);
-            ck_assert_int_eq(instance[i].memory[g].holder, 1);
+            ck_assert_int_eq(instance[i].memory[g].owner, 1);
             ck_assert_uint_eq(instance[i].memory[g].token, 0xab);
         }
     }
@@ -501,13 +501,13 @@ TEST(all_that_records_say_arrives)
 
     memset(&sent, 0, sizeof sent);
     sent.seq_max = 900;
-    sent.plan_id_max = 12;
+    sent.move_id_max = 12;
     sent.epoch = 8;
     sent.token = 0xfedcba9876543210;
-    sent.holder = 1;
+    sent.owner = 1;
     sent.paused = true;
     snprintf(sent.paused_why, sizeof sent.paused_why, "the \"rack\" is moved, müde");
-    sent.open = (struct group_open_move){GROUP_PLAN_MOVE, 11, 0, true};
+    sent.open = (struct group_open_move){GROUP_MOVE_MANUAL, 11, 0, true};
     sent.n_moves = 2;
     sent.move_wall_ms[0] = 1797761862056;
     sent.move_wall_ms[1] = 1797761862999;
@@ -564,5 +564,5 @@ TEST_EACH(what_cannot_be_understood_pauses_the_group, COUNT(odd))
     saved_state_read(odd[_i].text, &group[0], &got);
     ck_assert(got.paused);
     ck_assert_msg(strstr(got.paused_why, odd[_i].says) != NULL, "%s", got.paused_why);
-    ck_assert_int_eq(got.holder, GROUP_NOBODY);
+    ck_assert_int_eq(got.owner, GROUP_NOBODY);
 }

@@ -168,7 +168,7 @@ static struct world_request question(enum world_lease_op op)
     request.u.lease.op = op;
     request.u.lease.ttl_ms = ttl_ms;
     request.u.lease.why = "a test";
-    request.u.lease.how = GROUP_PLAN_FAILOVER;
+    request.u.lease.how = GROUP_MOVE_FAILOVER;
     return request;
 }
 
@@ -318,10 +318,10 @@ static const char *etcd_missing(void)
 
 FIXTURE(.set_up = up, .tear_down = down, .obstacle = etcd_missing)
 
-TEST(an_empty_store_has_no_holder_and_epoch_0)
+TEST(an_empty_store_has_no_owner_and_epoch_0)
 {
     look(A);
-    ck_assert_int_eq(snapshot.holder, GROUP_NOBODY);
+    ck_assert_int_eq(snapshot.owner, GROUP_NOBODY);
     ck_assert_int_eq(snapshot.epoch, 0);
     ck_assert(snapshot.member[0] == NULL && snapshot.member[1] == NULL);
     ck_assert(!snapshot.mine);
@@ -345,7 +345,7 @@ TEST(a_verification_makes_no_revision_and_notices_another_configuration)
     ck_assert(!a.refused);
 }
 
-TEST(the_baton_is_taken_once_and_names_its_holder)
+TEST(the_baton_is_taken_once_and_names_its_owner)
 {
     renew(A, WORLD_OK);
     renew(B, WORLD_OK);
@@ -357,11 +357,11 @@ TEST(the_baton_is_taken_once_and_names_its_holder)
     ck_outcome(WORLD_FAIL);
     ck_assert_ptr_nonnull(strstr(a.detail, "server01 has the baton with epoch 1"));
     look(A);
-    ck_assert(snapshot.mine && snapshot.holder == 0 && snapshot.epoch == 1 && !snapshot.passed);
-    ck_assert_int_eq(snapshot.how, GROUP_PLAN_FAILOVER);
+    ck_assert(snapshot.mine && snapshot.owner == 0 && snapshot.epoch == 1 && !snapshot.passed);
+    ck_assert_int_eq(snapshot.how, GROUP_MOVE_FAILOVER);
     ck_assert_str_eq(snapshot.why, "a test");
     look(B);
-    ck_assert(!snapshot.mine && snapshot.holder == 0);
+    ck_assert(!snapshot.mine && snapshot.owner == 0);
 }
 
 TEST(without_a_lease_nothing_is_taken)
@@ -496,7 +496,7 @@ TEST(it_is_passed_to_a_node_that_lives_in_one_transaction)
     do_it(WORLD_LEASE_PASS, A, 2, B);
     ck_outcome(WORLD_OK);
     look(B);
-    ck_assert(snapshot.mine && snapshot.holder == 1 && snapshot.epoch == 2 && snapshot.passed);
+    ck_assert(snapshot.mine && snapshot.owner == 1 && snapshot.epoch == 2 && snapshot.passed);
     do_it(WORLD_LEASE_PASS, A, 3, B);
     ck_outcome(WORLD_FAIL);
 }
@@ -526,7 +526,7 @@ TEST(a_lease_that_is_not_renewed_runs_out_and_all_that_hung_on_it)
     publish(A, "all well");
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     look(B);
-    while (snapshot.holder != GROUP_NOBODY || snapshot.member[0] != NULL) {
+    while (snapshot.owner != GROUP_NOBODY || snapshot.member[0] != NULL) {
         request.u.lease.seen = snapshot.revision;
         ask(B, &request);
         ck_outcome(WORLD_OK);
@@ -609,7 +609,7 @@ TEST(who_watches_hears_of_a_change_when_it_is_made)
     world_start(world_of(B), &request, hear, NULL);
     do_it(WORLD_LEASE_ACQUIRE, A, 1, NULL);
     fixture_until(&f, was_heard, NULL);
-    ck_assert_int_eq(heard.holder, 0);
+    ck_assert_int_eq(heard.owner, 0);
     ck_assert_int_eq(heard.epoch, 1);
 }
 
@@ -698,7 +698,7 @@ TEST(of_two_that_want_it_at_once_exactly_one_gets_it)
         renew(A, WORLD_OK);
         renew(B, WORLD_OK);
         look(A);
-        do_it(WORLD_LEASE_RELEASE, snapshot.holder == 0 ? A : B, epoch, NULL);
+        do_it(WORLD_LEASE_RELEASE, snapshot.owner == 0 ? A : B, epoch, NULL);
         ck_outcome(WORLD_OK);
     }
 }

@@ -19,12 +19,12 @@ static void note(const char *name, int node, const char *text)
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
 }
 
-static void move(enum group_record_kind kind, enum group_plan_kind plan)
+static void move(enum group_record_kind kind, enum group_move_kind plan)
 {
     struct group_record r = bench_record(&bench, kind);
 
-    r.plan_id = 1;
-    r.plan_kind = (int)plan;
+    r.move_id = 1;
+    r.move_kind = (int)plan;
     r.node = r.to = 1;
     r.from = 0;
     r.outcome = GROUP_OK;
@@ -43,8 +43,8 @@ static void setup(void)
     bench_open(&bench);
     note("hook", 0, "the disk is 100% full");         /* 1 */
     note("hook", 1, "the disk is 1000 blocks long");  /* 2 */
-    move(GROUP_REC_PLAN_BEGIN, GROUP_PLAN_FAILOVER);  /* 3 */
-    move(GROUP_REC_PLAN_END, GROUP_PLAN_FAILOVER);    /* 4 */
+    move(GROUP_REC_MOVE_BEGIN, GROUP_MOVE_FAILOVER);  /* 3 */
+    move(GROUP_REC_MOVE_END, GROUP_MOVE_FAILOVER);    /* 4 */
     observe("server01", "smtp", "220 Grüße");         /* 5 */
     observe("server02", "smtp", "refused");           /* 6 */
     observe("server01", "imap", "* OK");              /* 7 */

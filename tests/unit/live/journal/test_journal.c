@@ -48,13 +48,13 @@ TEST(a_record_is_kept_with_names_not_numbers)
     char *text;
 
     bench_open(&bench);
-    r[0] = bench_record(&bench, GROUP_REC_PLAN_BEGIN);
-    r[0].plan_id = 7;
-    r[0].plan_kind = GROUP_PLAN_FAILOVER;
+    r[0] = bench_record(&bench, GROUP_REC_MOVE_BEGIN);
+    r[0].move_id = 7;
+    r[0].move_kind = GROUP_MOVE_FAILOVER;
     r[0].node = r[0].to = 1;
     r[0].from = 0;
     r[1] = bench_record(&bench, GROUP_REC_STEP_END);
-    r[1].plan_id = 7;
+    r[1].move_id = 7;
     r[1].node = 0;
     r[1].step = 2;
     r[1].attempt = 1;
@@ -269,12 +269,12 @@ static void run_sql(const char *sql)
 /* ---- What it remembers ---- */
 
 static struct group_record plan_record(
-    enum group_record_kind kind, int64_t id, enum group_plan_kind plan, int64_t epoch, int node)
+    enum group_record_kind kind, int64_t id, enum group_move_kind plan, int64_t epoch, int node)
 {
     struct group_record r = bench_record(&bench, kind);
 
-    r.plan_id = id;
-    r.plan_kind = (int)plan;
+    r.move_id = id;
+    r.move_kind = (int)plan;
     r.epoch = epoch;
     r.node = r.to = node;
     return r;
@@ -286,7 +286,7 @@ static void tell(const struct group_record *r)
 }
 
 static void tell_plan(
-    enum group_record_kind kind, int64_t id, enum group_plan_kind plan, int64_t epoch, int node)
+    enum group_record_kind kind, int64_t id, enum group_move_kind plan, int64_t epoch, int node)
 {
     struct group_record r = plan_record(kind, id, plan, epoch, node);
 
@@ -299,28 +299,28 @@ TEST(a_new_journal_remembers_nothing)
 
     bench_open(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.seq_max == 0 && !m.paused && m.open.kind == GROUP_PLAN_NONE);
-    ck_assert_int_eq(m.holder, GROUP_NOBODY);
+    ck_assert(m.seq_max == 0 && !m.paused && m.open.kind == GROUP_MOVE_NONE);
+    ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 0);
     ck_assert_int_eq(m.n_moves, 0);
 }
 
-TEST(the_last_grant_names_holder_and_epoch)
+TEST(the_last_grant_names_owner_and_epoch)
 {
     struct group_memory m = {0};
 
     bench_open(&bench);
-    tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_START, 1, 0);
-    tell_plan(GROUP_REC_GRANT, 2, GROUP_PLAN_FAILOVER, 2, 1);
+    tell_plan(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 1, 0);
+    tell_plan(GROUP_REC_GRANT, 2, GROUP_MOVE_FAILOVER, 2, 1);
     bench_reopen(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert_int_eq(m.holder, 1);
+    ck_assert_int_eq(m.owner, 1);
     ck_assert_int_eq(m.epoch, 2);
     ck_assert_int_eq(m.seq_max, 2);
-    ck_assert_int_eq(m.plan_id_max, 2);
-    tell_plan(GROUP_REC_RELEASE, 2, GROUP_PLAN_NONE, 2, 1);
+    ck_assert_int_eq(m.move_id_max, 2);
+    tell_plan(GROUP_REC_RELEASE, 2, GROUP_MOVE_NONE, 2, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert_int_eq(m.holder, GROUP_NOBODY);
+    ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 2);
 }
 
@@ -329,26 +329,26 @@ TEST(an_interrupted_handover_is_remembered_with_its_grant)
     struct group_memory m = {0};
 
     bench_open(&bench);
-    tell_plan(GROUP_REC_PLAN_BEGIN, 1, GROUP_PLAN_FAILBACK, 0, 0);
-    tell_plan(GROUP_REC_PLAN_END, 1, GROUP_PLAN_FAILBACK, 1, 0);
-    tell_plan(GROUP_REC_PLAN_BEGIN, 2, GROUP_PLAN_REMEDY, 1, 0);
+    tell_plan(GROUP_REC_MOVE_BEGIN, 1, GROUP_MOVE_FAILBACK, 0, 0);
+    tell_plan(GROUP_REC_MOVE_END, 1, GROUP_MOVE_FAILBACK, 1, 0);
+    tell_plan(GROUP_REC_MOVE_BEGIN, 2, GROUP_MOVE_REMEDY, 1, 0);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert_msg(
-        m.open.kind == GROUP_PLAN_NONE, "a plan that ended, or a remedy, is no open handover");
-    tell_plan(GROUP_REC_PLAN_BEGIN, 3, GROUP_PLAN_FAILOVER, 1, 1);
+        m.open.kind == GROUP_MOVE_NONE, "a plan that ended, or a remedy, is no open handover");
+    tell_plan(GROUP_REC_MOVE_BEGIN, 3, GROUP_MOVE_FAILOVER, 1, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.holder == GROUP_NOBODY);
+    ck_assert(m.open.kind != GROUP_MOVE_NONE && m.owner == GROUP_NOBODY);
     ck_assert_int_eq(m.open.id, 3);
-    ck_assert_int_eq(m.open.kind, GROUP_PLAN_FAILOVER);
+    ck_assert_int_eq(m.open.kind, GROUP_MOVE_FAILOVER);
     ck_assert_int_eq(m.open.target, 1);
-    tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILOVER, 2, 1);
+    tell_plan(GROUP_REC_GRANT, 3, GROUP_MOVE_FAILOVER, 2, 1);
     bench_reopen(&bench);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open.kind != GROUP_PLAN_NONE && m.epoch == 2);
-    ck_assert_int_eq(m.holder, 1);
-    tell_plan(GROUP_REC_PLAN_END, 3, GROUP_PLAN_FAILOVER, 2, 1);
+    ck_assert(m.open.kind != GROUP_MOVE_NONE && m.epoch == 2);
+    ck_assert_int_eq(m.owner, 1);
+    tell_plan(GROUP_REC_MOVE_END, 3, GROUP_MOVE_FAILOVER, 2, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
-    ck_assert(m.open.kind == GROUP_PLAN_NONE);
+    ck_assert(m.open.kind == GROUP_MOVE_NONE);
 }
 
 TEST(a_pause_outlives_a_restart)
@@ -378,15 +378,15 @@ TEST(unplanned_moves_are_remembered_with_their_times)
 
     bench_open(&bench);
     bench.wall_ms = BENCH_WALL_MS - 25 * hour;
-    tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_FAILOVER, 0, 0);
+    tell_plan(GROUP_REC_GRANT, 1, GROUP_MOVE_FAILOVER, 0, 0);
     bench.wall_ms = BENCH_WALL_MS - 23 * hour;
-    tell_plan(GROUP_REC_GRANT, 2, GROUP_PLAN_FAILOVER, 0, 0);
+    tell_plan(GROUP_REC_GRANT, 2, GROUP_MOVE_FAILOVER, 0, 0);
     bench.wall_ms = BENCH_WALL_MS - 2 * hour;
-    tell_plan(GROUP_REC_GRANT, 3, GROUP_PLAN_FAILBACK, 0, 0);
+    tell_plan(GROUP_REC_GRANT, 3, GROUP_MOVE_FAILBACK, 0, 0);
     bench.wall_ms = BENCH_WALL_MS - hour;
-    tell_plan(GROUP_REC_GRANT, 4, GROUP_PLAN_FAILOVER, 0, 0);
+    tell_plan(GROUP_REC_GRANT, 4, GROUP_MOVE_FAILOVER, 0, 0);
     bench.wall_ms = BENCH_WALL_MS + hour;
-    tell_plan(GROUP_REC_GRANT, 5, GROUP_PLAN_FAILOVER, 0, 0);
+    tell_plan(GROUP_REC_GRANT, 5, GROUP_MOVE_FAILOVER, 0, 0);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.n_moves, 4);
     ck_assert_int_eq(m.move_wall_ms[1], BENCH_WALL_MS - 23 * hour);
@@ -399,7 +399,7 @@ TEST(unplanned_moves_are_remembered_with_their_times)
     ck_assert_int_eq(m.n_moves, 0);
 }
 
-TEST(a_holder_that_is_configured_no_more_is_named)
+TEST(a_owner_that_is_configured_no_more_is_named)
 {
     static const struct site others = {
         .group = "mail", .n_nodes = 2, .node = {{.name = "server02"}, {.name = "server03"}}};
@@ -407,18 +407,18 @@ TEST(a_holder_that_is_configured_no_more_is_named)
     struct baton_error error;
 
     bench_open(&bench);
-    tell_plan(GROUP_REC_GRANT, 1, GROUP_PLAN_START, 5, 0);
+    tell_plan(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 5, 0);
     ck_assert_int_eq(journal_recall(bench.journal, &others, &m, &error), BATON_INVALID);
-    ck_assert_int_eq(m.holder, GROUP_NOBODY);
+    ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 5);
     ck_assert_ptr_nonnull(strstr(error.text, "server01"));
 }
 
 /* Records as a group might write them, in no sensible order. */
-static struct group_record any_record(uint64_t *random, int64_t *plan_id)
+static struct group_record any_record(uint64_t *random, int64_t *move_id)
 {
     static const enum group_record_kind kinds[] = {
-        GROUP_REC_PLAN_BEGIN, GROUP_REC_PLAN_END, GROUP_REC_PLAN_END, GROUP_REC_GRANT,
+        GROUP_REC_MOVE_BEGIN, GROUP_REC_MOVE_END, GROUP_REC_MOVE_END, GROUP_REC_GRANT,
         GROUP_REC_RELEASE,    GROUP_REC_PAUSE,    GROUP_REC_RESUME,   GROUP_REC_NOTE,
         GROUP_REC_TRANSITION, GROUP_REC_HOLD,     GROUP_REC_STEP_END, GROUP_REC_STEP_BEGIN,
         GROUP_REC_DRILL,      GROUP_REC_BELIEF,
@@ -429,17 +429,17 @@ static struct group_record any_record(uint64_t *random, int64_t *plan_id)
     r = bench_record(&bench, kinds[(*random >> 33) % (sizeof kinds / sizeof kinds[0])]);
     r.node = (int)(*random >> 40) % 2;
     r.epoch = (int64_t)(*random >> 44) % 50;
-    r.plan_kind = GROUP_PLAN_FAILOVER + (int)(*random >> 50) % 7;
-    if (r.kind == GROUP_REC_PLAN_BEGIN) {
-        r.plan_id = ++*plan_id;
+    r.move_kind = GROUP_MOVE_FAILOVER + (int)(*random >> 50) % 7;
+    if (r.kind == GROUP_REC_MOVE_BEGIN) {
+        r.move_id = ++*move_id;
         r.value[0] = (*random >> 47) % 3 == 0;
         snprintf(
             r.text, sizeof r.text, "%s",
             (*random >> 47) % 3 == 0 ? "failover by root: a test" : "unfit for 6 s");
     } else if ((*random >> 54) % 4 > 0) { /* else it belongs to none */
-        r.plan_id = *plan_id - (int64_t)(*random >> 56) % 3;
+        r.move_id = *move_id - (int64_t)(*random >> 56) % 3;
     }
-    r.plan_id = r.plan_id < 0 ? 0 : r.plan_id;
+    r.move_id = r.move_id < 0 ? 0 : r.move_id;
     if (r.kind == GROUP_REC_NOTE) {
         static const char *const notes[] = {
             "alert",
@@ -481,13 +481,13 @@ TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
 {
     struct group_memory folded, recalled;
     uint64_t random = (uint64_t)_i + 1;
-    int64_t plan_id = 0;
+    int64_t move_id = 0;
 
     bench_open(&bench);
     bench.wall_ms = BENCH_WALL_MS - 40 * 3600 * INT64_C(1000);
     group_memory_init(&folded);
     for (int i = 0; i < 120; i++) {
-        struct group_record r = any_record(&random, &plan_id);
+        struct group_record r = any_record(&random, &move_id);
 
         ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
         group_memory_take(&folded, &r, bench.wall_ms);

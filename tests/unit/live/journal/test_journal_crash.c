@@ -45,16 +45,16 @@ static void write_until_killed(int pipe_fd)
     bench_open(&bench);
     ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench.seq = m.seq_max;
-    for (plan = m.plan_id_max + 1;; plan++) {
+    for (plan = m.move_id_max + 1;; plan++) {
         static const enum group_record_kind story[] = {
-            GROUP_REC_PLAN_BEGIN, GROUP_REC_GRANT, GROUP_REC_NOTE, GROUP_REC_PLAN_END};
+            GROUP_REC_MOVE_BEGIN, GROUP_REC_GRANT, GROUP_REC_NOTE, GROUP_REC_MOVE_END};
         struct group_record r[4];
         int i, at = 0;
 
         for (i = 0; i < 4; i++) {
             r[i] = bench_record(&bench, story[i]);
-            r[i].plan_id = plan;
-            r[i].plan_kind = GROUP_PLAN_FAILOVER;
+            r[i].move_id = plan;
+            r[i].move_kind = GROUP_MOVE_FAILOVER;
             r[i].node = r[i].to = (int)(plan % 2);
             r[i].epoch = plan;
         }
@@ -142,14 +142,14 @@ static void check_memory(int64_t records)
     if (last != NULL) {
         bool granted = strcmp(kind, "plan-begin") != 0;
 
-        ck_assert_int_eq(m.plan_id_max, plan);
+        ck_assert_int_eq(m.move_id_max, plan);
         if (granted) { /* else the epoch is that of a handover before, which may never have been
                           granted */
             ck_assert_int_eq(m.epoch, plan);
-            ck_assert_int_eq(m.holder, plan % 2);
+            ck_assert_int_eq(m.owner, plan % 2);
         }
         if (strcmp(kind, "plan-end") != 0) {
-            ck_assert(m.open.kind != GROUP_PLAN_NONE);
+            ck_assert(m.open.kind != GROUP_MOVE_NONE);
             ck_assert_int_eq(m.open.id, plan);
             ck_assert_int_eq(m.epoch == plan, granted);
         }

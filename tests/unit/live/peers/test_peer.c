@@ -25,7 +25,7 @@ struct asked { /* what a LISTEN brought */
     int count;
     enum world_outcome outcome;
     struct world_question question;
-    char holder[GROUP_NAME_MAX], detail[256];
+    char owner[GROUP_NAME_MAX], detail[256];
 };
 
 /* ---- Around it --------------------------------------------------------------------------- */
@@ -130,7 +130,7 @@ static void keep_asked(void *arg, uint64_t request, const struct world_result *r
     snprintf(asked->detail, sizeof asked->detail, "%s", result->detail);
     if (result->question != NULL) {
         asked->question = *result->question;
-        snprintf(asked->holder, sizeof asked->holder, "%s", result->question->holder);
+        snprintf(asked->owner, sizeof asked->owner, "%s", result->question->owner);
     }
 }
 
@@ -163,14 +163,14 @@ static void answer_with(uint64_t ticket, bool yes, const char *why, struct answe
 }
 
 static void begin_ask_of(
-    const char *of, const char *holder, const char *to_group, int64_t epoch, struct answer *answer)
+    const char *of, const char *owner, const char *to_group, int64_t epoch, struct answer *answer)
 {
     struct world_request request = {.kind = WORLD_PEER, .timeout_ms = 20000, .group = to_group};
 
     memset(answer, 0, sizeof *answer);
     request.u.peer.op = WORLD_PEER_ASK;
     request.u.peer.node = of;
-    request.u.peer.holder = holder;
+    request.u.peer.owner = owner;
     request.u.peer.epoch = epoch;
     request.u.peer.hold_ms = 10000;
     world_start(f.world, &request, answer_keep, answer);
@@ -191,7 +191,7 @@ static void ask_and_hear(bool yes)
     begin_ask(5, &answer);
     fixture_until(&f, is_asked, &asked);
     ck_assert_int_eq(asked.outcome, WORLD_OK);
-    ck_assert_str_eq(asked.holder, "server01");
+    ck_assert_str_eq(asked.owner, "server01");
     ck_assert_int_eq(asked.question.epoch, 5);
     ck_assert_int_eq(asked.question.hold_ms, 10000);
     answer_with(asked.question.ticket, yes, "because", &done);
@@ -204,13 +204,13 @@ static void ask_and_hear(bool yes)
 }
 
 /* An ask that is refused with that status (-1: no answer at all) and never heard. */
-static void ask_in_vain(const char *holder, const char *to_group, int status, const char *words)
+static void ask_in_vain(const char *owner, const char *to_group, int status, const char *words)
 {
     struct answer answer;
     struct asked asked;
     uint64_t waits = listen_to(&asked, 20000);
 
-    begin_ask_of("server02", holder, to_group, 5, &answer);
+    begin_ask_of("server02", owner, to_group, 5, &answer);
     fixture_wait(&f, &answer);
     ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
     ck_assert_msg(answer.code == status, "%d: %s", answer.code, answer.detail);
@@ -364,13 +364,13 @@ TEST(a_group_that_is_not_there_is_not_found)
     ask_in_vain("server01", "files", 404, "no such group");
 }
 
-TEST(the_holder_must_be_who_the_certificate_says)
+TEST(the_owner_must_be_who_the_certificate_says)
 {
     ask_in_vain("server02", "mail", 403, "does not belong to the holder");
     ask_in_vain("server03", "mail", 403, "does not belong to the holder");
 }
 
-TEST(the_holder_must_be_another_node_of_the_group)
+TEST(the_owner_must_be_another_node_of_the_group)
 {
     make_certificate("server03", "ca");
     use(&near_peers, "server03", "ca");

@@ -208,7 +208,7 @@ static enum baton_err recall(struct group_memory *memory, struct baton_error *er
 
 static enum baton_err tell_journal(struct baton_error *error)
 {
-    struct group_memory memory = {.holder = GROUP_NOBODY};
+    struct group_memory memory = {.owner = GROUP_NOBODY};
     struct group_record record;
     enum baton_err err = recall(&memory, error);
 

@@ -30,7 +30,8 @@ static const char policy[] =
     "  status = group.peers and { 'echo', 'stopped:' } or\n"
     "    function(node) return run('test', '-e', node) and 'running' or 'stopped' end }\n"
     "return policy { defaults = false, resources = { file }, status_every = 1,\n"
-    "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(1) } },\n"
+    "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(1) } "
+    "},\n"
     "}\n";
 
 /* The same for the simulated world, which is told what each command does and asks. It adds a
@@ -53,7 +54,8 @@ static const char simulated[] =
     "return policy { defaults = false, resources = { file }, status_every = 1,\n"
     "  probes = { up = probe.exec { command = { 'sh', '-c', 'printf x >>' .. param.beat },\n"
     "    every = 0.1, timeout = 0.09 } },\n"
-    "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) } },\n"
+    "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) } "
+    "},\n"
     "}\n";
 /* The slow one keeps the explorer busy until its time is over. */
 static const char honest[] = "return state(node)",

@@ -32,7 +32,8 @@ static const char policy[] =
     "  probes = { ok = probe.custom { every = 0.2, fall = 2, rise = 2, run = function(node)\n"
     "    return there('ok-', node) end } },\n"
     "  health = function(node) return node.ok.ok end,\n"
-    "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(0.5) } },\n"
+    "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(0.5) } "
+    "},\n"
     "  settle = 1,\n"
     "}\n";
 

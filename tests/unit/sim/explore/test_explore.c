@@ -119,7 +119,7 @@ static const struct bad {
      "no start while another node is not stopped"},
     {"start-before-stop", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
      "two nodes serve"},
-    /* C drops the steps of an older epoch, and stops who serves without the baton; but what a
+    /* C drops the steps of an older epoch, and stops who runs an unexpected instance; but what a
      * probe does on a node it sees only when it is done. */
     {"ignores-the-epoch", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
      "two nodes never to serve at once"},
@@ -246,7 +246,7 @@ TEST(what_takes_two_faults_is_not_found_with_one)
     close_stage();
 }
 
-/* Treating unknown as failed would move the service when only the way to the holder is cut.
+/* Treating unknown as failed would move the service when only the way to the owner is cut.
  * C does not let it: who can't be seen out is not out, so the group holds and an operator
  * decides. Nothing is found, and there are runs that wait. */
 TEST(that_unknown_is_taken_for_failed_is_harmless_by_c)

@@ -273,8 +273,8 @@ TEST(commands_stand_in_the_timeline_with_what_became_of_them)
          "at(50, kill_daemon(), pause { reason = 'too late' }, kill_daemon()),");
     ck_assert_str_eq(
         story(30, 30), "30.000 operator: operator: failback: refused: server01 is the preferred "
-                       "fit node and holds "
-                       "the baton already\n");
+                       "fit node and owns "
+                       "the group already\n");
     ck_assert_msg(
         strncmp(
             story(40, 40),
@@ -377,7 +377,7 @@ static const struct {
     {"expect.degraded 'server01',\nends(33)",
      "a.lua:2: expected server01 Degraded at the end: it was Active at 33 s"},
     {"expect.holder('nobody', { at = 20 }),",
-     "a.lua:2: expected nobody to hold the baton at 20 s: server01 held it at 20 s"},
+     "a.lua:2: expected nobody to own the group at 20 s: server01 held it at 20 s"},
     {"expect.serves('server02', { by = 20 }),",
      "a.lua:2: expected server02 to serve by 20 s: server01 served at 20 s"},
     {"at(20, bring_down('server01', 'address')),\nexpect.serves('server01', { from = 5, to = 30 "
@@ -572,7 +572,7 @@ TEST(a_run_is_driven_event_by_event)
     }
     ck_assert_int_eq(run_now_ms(run), 20000);
     ck_assert_int_gt(run_points(run), 0);
-    ck_assert_int_eq(controller_group(run_controller(run))->holder, 0);
+    ck_assert_int_eq(controller_group(run_controller(run))->owner, 0);
     ck_assert_int_eq(run_do(run, &kill, &error), BATON_OK);
     ck_assert_ptr_null(run_controller(run));
     do {
@@ -625,7 +625,7 @@ TEST(the_digest_is_of_what_matters_from_now_on)
     let(SCENARIO_FAULT, SIM_MEND);
     ck_assert_msg(digest_at(560050) == quiet, "a fault that is over and forgotten");
     let(SCENARIO_COMMAND, SIM_MEND); /* failover */
-    ck_assert_msg(digest_at(590050) != quiet, "another one holds the baton");
+    ck_assert_msg(digest_at(590050) != quiet, "another one owns the group");
     digest_at(620000);
     let(SCENARIO_KILL, SIM_MEND);
     ck_assert_ptr_null(run_controller(run));

@@ -25,7 +25,7 @@ struct end {
     bool served[GROUP_NODES_MAX]; /* what each member says of itself */
     struct world_fencing_token fencing_token;
     struct world_question question;
-    char holder[GROUP_NAME_MAX];
+    char owner[GROUP_NAME_MAX];
 };
 static struct end ends[64]; /* of the requests of a test, in the order of their making */
 static int n_ends;
@@ -120,7 +120,7 @@ static void on_done(void *arg, uint64_t request, const struct world_result *resu
     }
     if (result->question != NULL) {
         end->question = *result->question;
-        snprintf(end->holder, sizeof end->holder, "%s", result->question->holder);
+        snprintf(end->owner, sizeof end->owner, "%s", result->question->owner);
     }
 }
 
@@ -188,7 +188,7 @@ static struct end *acquire(int node, int64_t epoch)
     struct world_request request = lease(WORLD_LEASE_ACQUIRE);
 
     request.u.lease.epoch = epoch;
-    request.u.lease.how = GROUP_PLAN_FAILOVER;
+    request.u.lease.how = GROUP_MOVE_FAILOVER;
     request.u.lease.why = "it is free";
     return come_to(start(node, &request));
 }
@@ -199,7 +199,7 @@ static struct end *pass(int node, int to, int64_t epoch)
 
     request.u.lease.epoch = epoch;
     request.u.lease.to = names[to];
-    request.u.lease.how = GROUP_PLAN_FAILBACK;
+    request.u.lease.how = GROUP_MOVE_FAILBACK;
     request.u.lease.why = "the preferred one is well";
     return come_to(start(node, &request));
 }
@@ -272,7 +272,7 @@ static struct end *peer_ask(int node, int asked)
 
     request.u.peer.op = WORLD_PEER_ASK;
     request.u.peer.node = names[asked];
-    request.u.peer.holder = names[node];
+    request.u.peer.owner = names[node];
     request.u.peer.epoch = 7;
     request.u.peer.hold_ms = TTL_MS;
     return start(node, &request);
@@ -459,9 +459,9 @@ TEST(the_baton_is_taken_passed_and_released)
     says(pass(0, 1, 2), WORLD_OK, "passed to server02 with epoch 2 already");
     end = snapshot(1);
     ck_assert(end->snapshot.mine && end->snapshot.passed);
-    ck_assert_int_eq(end->snapshot.holder, 1);
+    ck_assert_int_eq(end->snapshot.owner, 1);
     ck_assert_int_eq(end->snapshot.epoch, 2);
-    ck_assert_int_eq(end->snapshot.how, GROUP_PLAN_FAILBACK);
+    ck_assert_int_eq(end->snapshot.how, GROUP_MOVE_FAILBACK);
     ck_assert_str_eq(end->snapshot.why, "the preferred one is well");
     ck_assert(!snapshot(0)->snapshot.mine);
     says(release(0, 2), WORLD_FAIL, "not released: server02 has the baton with epoch 2");
@@ -469,7 +469,7 @@ TEST(the_baton_is_taken_passed_and_released)
     says(release(1, 2), WORLD_OK, "nobody has it any more, epoch 2");
     says(acquire(0, 2), WORLD_FAIL, "not taken: nobody has the baton, the last epoch is 2");
     ok(acquire(0, 3));
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
 }
 
 TEST(who_has_no_lease_can_ask_for_nothing)
@@ -491,9 +491,9 @@ TEST(a_lease_runs_out_by_true_time_from_when_the_store_heard_of_it)
     ok(acquire(0, 1));
     ok(publish(0, GROUP_YES));
     sim_run(sim, 610 + TTL_MS - 1);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     sim_run(sim, 610 + TTL_MS);
-    ck_assert_int_eq(sim_holder(sim, &epoch), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, &epoch), GROUP_NOBODY);
     ck_assert_int_eq(epoch, 1);
     ck_assert_int_eq(snapshot(1)->members, 0);
     says(renew(0), WORLD_FAIL, "the lease was gone; there is a new one");
@@ -510,10 +510,10 @@ TEST(a_new_daemon_takes_up_the_lease_of_the_baton)
     ck_assert(snapshot(0)->snapshot.mine); /* the one that it will take up */
     ok(renew(0));
     sim_run(sim, 4000 + TTL_MS);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     ck_assert(snapshot(0)->snapshot.mine);
     sim_run(sim, 60000);
-    ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, NULL), GROUP_NOBODY);
 }
 
 TEST(who_watches_hears_of_what_is_newer_and_of_nothing_else)
@@ -569,7 +569,7 @@ TEST(who_watches_hears_of_a_lease_that_ran_out)
     waits = watch(1, snapshot(1)->snapshot.revision, 60000);
     come_to(waits);
     ck_assert_int_eq(waits->at_ms, 15 + TTL_MS);
-    ck_assert_int_eq(waits->snapshot.holder, GROUP_NOBODY);
+    ck_assert_int_eq(waits->snapshot.owner, GROUP_NOBODY);
     ck_assert_int_eq(waits->snapshot.epoch, 1);
 }
 
@@ -604,11 +604,11 @@ TEST(what_was_asked_is_done_though_nobody_hears_of_it)
     end = acquire(0, 1);
     ck_assert_int_eq(end->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end->at_ms, 1020);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     mend(SIM_STORE, NODE(0));
     cut(NODE(0), SIM_STORE);
     ck_assert_int_eq(release(0, 1)->outcome, WORLD_UNKNOWN);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0); /* that was not done */
+    ck_assert_int_eq(sim_owner(sim, NULL), 0); /* that was not done */
 }
 
 TEST(what_comes_late_to_the_store_is_done_all_the_same)
@@ -623,9 +623,9 @@ TEST(what_comes_late_to_the_store_is_done_all_the_same)
     ck_assert_int_eq(end->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end->at_ms, 1020);
     sim_kill(sim, NODE(0), false); /* on its way it is nobody's any more */
-    ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, NULL), GROUP_NOBODY);
     sim_run(sim, 5000);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
 }
 
 TEST(an_answer_of_the_store_can_be_postponed)
@@ -689,12 +689,12 @@ TEST(while_the_store_is_lost_no_lease_runs_out)
     strike(SIM_LOSE_STORE, SIM_NOWHERE);
     ck_assert_int_eq(renew(0)->outcome, WORLD_UNKNOWN);
     sim_run(sim, 60000);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     strike(SIM_RESTORE_STORE, SIM_NOWHERE);
     sim_run(sim, 60000 + TTL_MS - 1);
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     sim_run(sim, 60000 + TTL_MS);
-    ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, NULL), GROUP_NOBODY);
 }
 
 TEST(or_what_ran_out_meanwhile_is_gone_at_once)
@@ -705,16 +705,16 @@ TEST(or_what_ran_out_meanwhile_is_gone_at_once)
     sim_run(sim, 5000);
     strike(SIM_RESTORE_STORE_LATE, SIM_NOWHERE);
     sim_run(sim, TTL_MS + 9); /* it had that left */
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     sim_run(sim, TTL_MS + 10);
-    ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, NULL), GROUP_NOBODY);
     renew(0);
     ok(acquire(0, 2));
     strike(SIM_LOSE_STORE, SIM_NOWHERE);
     sim_run(sim, 60000);
     strike(SIM_RESTORE_STORE_LATE, SIM_NOWHERE);
     sim_run(sim, 60000);
-    ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, NULL), GROUP_NOBODY);
 }
 
 TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
@@ -736,14 +736,14 @@ TEST(a_store_that_is_rolled_back_has_forgotten_the_last_grant)
     strike(SIM_ROLL_BACK_STORE, SIM_NOWHERE);
     come_to(waits);
     ck_assert_int_eq(waits->snapshot.epoch, 1);
-    ck_assert_int_eq(waits->snapshot.holder, 0);
+    ck_assert_int_eq(waits->snapshot.owner, 0);
     ck_assert(snapshot(0)->snapshot.mine);
     says(renew(2), WORLD_FAIL, "the lease was gone; there is a new one");
     ok(renew(1));
     sim_run(sim, 1000 + TTL_MS - 1); /* each lease has its whole time */
-    ck_assert_int_eq(sim_holder(sim, NULL), 0);
+    ck_assert_int_eq(sim_owner(sim, NULL), 0);
     sim_run(sim, 1000 + TTL_MS);
-    ck_assert_int_eq(sim_holder(sim, NULL), GROUP_NOBODY);
+    ck_assert_int_eq(sim_owner(sim, NULL), GROUP_NOBODY);
 }
 
 /* ---- Guardian and watchdog ------------------------------------------------------------------- */
@@ -928,7 +928,7 @@ TEST(a_question_comes_to_who_listens_and_its_answer_back)
 
     come_to(listens);
     ok(listens);
-    ck_assert_str_eq(listens->holder, "server01");
+    ck_assert_str_eq(listens->owner, "server01");
     ck_assert_int_eq(listens->question.epoch, 7);
     ck_assert_int_eq(listens->question.hold_ms, TTL_MS);
     ck_assert_int_eq(asks->count, 0);
@@ -945,11 +945,11 @@ TEST(questions_wait_for_a_listener_in_their_order)
 
     sim_run(sim, 100);
     listens = come_to(peer_listen(1));
-    ck_assert_str_eq(listens->holder, "server01");
+    ck_assert_str_eq(listens->owner, "server01");
     come_to(peer_answer(1, listens->question.ticket, false, "it serves"));
     says(come_to(first), WORLD_FAIL, "it serves");
     listens = come_to(peer_listen(1));
-    ck_assert_str_eq(listens->holder, "server03");
+    ck_assert_str_eq(listens->owner, "server03");
     ck_assert_int_eq(second->count, 0);
     says(come_to(second), WORLD_UNKNOWN, "no answer within 1000 ms");
 }
@@ -1118,7 +1118,7 @@ TEST(a_hand_is_excused_for_as_long_as_the_baton_there_is_away)
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     sim_run(sim, 600000);
     come_to(act(0, 0, "service.stop"));
-    serve(2); /* whoever holds the baton can't know of what runs on server02 */
+    serve(2); /* whoever owns the group can't know of what runs on server02 */
     sim_run(sim, 700000);
     ck_assert_int_gt(sim->count.two_ms, 0);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);

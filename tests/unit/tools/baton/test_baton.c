@@ -57,7 +57,7 @@ TEST(status_says_who_holds_it_and_why_it_stays)
     cli_says("mail runs on server01. server02 is ready. Nothing to do.");
     cli_says("* server01");
     cli_says("Standby");
-    cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
+    cli_says("server02 -> FailingOver: server01 owns the group and is fit");
     cli_says_not("\033");
     cli_says_not("BLOCKED");
 }
@@ -104,7 +104,7 @@ TEST(without_etcd_old_news_is_told_with_its_age)
     cli_says("mail is in an UNKNOWN state");
     cli_says("etcd is unreachable; it was Active 3");
     cli_says_not("runs on");
-    cli_says_not("holds the baton");
+    cli_says_not("owns the group");
     start_anew("server01", "at(60, lose_store())");
     cli_run("check mail");
     cli_ends(2);
@@ -175,7 +175,7 @@ TEST(why_gives_the_guards_reason)
 {
     cli_run("why mail");
     cli_ends(0);
-    cli_says("server02 -> FailingOver: server01 holds the baton and is fit");
+    cli_says("server02 -> FailingOver: server01 owns the group and is fit");
 }
 
 TEST(history_prints_rows_and_reads_times)
@@ -341,7 +341,7 @@ TEST(refusals_and_unknown_names_end_with_1)
 {
     cli_run("failover mail --to server01");
     cli_ends(1);
-    cli_says("server01 holds the baton already");
+    cli_says("server01 owns the group already");
     cli_run("pause nothing");
     cli_ends(1);
     cli_says("there is: mail, empty");
@@ -652,7 +652,8 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
         "  status = function() return 'stopped' end }\n"
         "return policy {\n"
         "  defaults = false, resources = { blind },\n"
-        "  transitions = { { from = 'Standby', to = 'FailingOver', when = holder_unfit_for(6) } "
+        "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) "
+        "} "
         "},\n"
         "}\n",
         policy);

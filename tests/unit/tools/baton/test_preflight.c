@@ -77,9 +77,9 @@ static void drill(int64_t age_ms)
     struct group group = {.name = "mail", .n_nodes = 2, .node = nodes};
     struct group_record record = {
         .seq = 1,
-        .kind = GROUP_REC_PLAN_END,
-        .plan_id = 1,
-        .plan_kind = GROUP_PLAN_FAILBACK,
+        .kind = GROUP_REC_MOVE_END,
+        .move_id = 1,
+        .move_kind = GROUP_MOVE_FAILBACK,
         .node = 0,
         .step = -1,
         .attempt = -1,

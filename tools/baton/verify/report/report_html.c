@@ -182,7 +182,7 @@ static void write_legend(xmlTextWriter *out, const struct story *story)
             write_sign(out, states[i].name, states[i].letter, 14, states[i].words);
         }
     }
-    write_sign(out, "baton", NULL, 4, "holds the baton");
+    write_sign(out, "baton", NULL, 4, "owns the group");
     write_sign(out, "truth", NULL, 10, "serves in truth");
     write_sign(out, "probe fail", NULL, 5, "✕ probe failed");
     write_sign(out, "probe unsure", NULL, 5, "? probe unknown");
