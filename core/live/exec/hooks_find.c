@@ -192,7 +192,8 @@ const char *hooks_complaint(const char *path, char *text, size_t size)
  * test holds them to it. */
 
 const struct hooks_event hooks_events[] = {
-    {"down", "clients get no answer from the service", HOOKS_NOTIFY},
+    {"down", "clients get no answer from the service, or Baton can't reach it or its node",
+     HOOKS_NOTIFY},
     {"up", "clients get an answer again, after a down", HOOKS_NOTIFY},
     {"before-move", "before a planned move stops anything; may veto it", HOOKS_ASKED},
     {"failover", "a failover begins, also by command; or the start of a stopped service",
