@@ -9,7 +9,7 @@ PROPERTIES=Id,LoadState,ActiveState,SubState,Job,Result,Type,RemainAfterExit,NRe
 PROPERTIES=$PROPERTIES,ConsistsOf,TriggeredBy,Wants,Requires,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec
 PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID,BoundBy,PropagatesStopTo,Triggers
 PROPERTIES=$PROPERTIES,ExecMainStatus,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
-PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy
+PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy,Upholds,BindsTo
 
 # Sets $value to the property $1 of the unit in $properties.
 get() {
@@ -123,13 +123,21 @@ add_watch() {
 is_in() { case " $2 " in *" $1 "*) ;; *) false ;; esac }
 
 # Sets $wanted to the units that start with the one that was read last.
-get_wanted() { get_units Wants && wanted=$value && get_units Requires && wanted="$wanted $value"; }
+get_wanted() {
+    wanted=
+    for key in Wants Requires Upholds BindsTo; do get_units $key && wanted="$wanted $value"; done
+}
 
-# True if $1 is a service that systemd stops after the units in $seen, because no other unit wants it.
-stops_when_unneeded() {
+# True if only the units in $seen want the service $1, and either systemd stops it after them, or it is needed and has
+# lost its PartOf= because its file was removed or masked while it ran.
+is_implied_member() {
     case $1 in *.service) ;; *) return 1 ;; esac
-    shown=$(systemctl show -p StopWhenUnneeded,WantedBy,RequiredBy,BoundBy -- "$1") || exit 1
-    case $shown in *StopWhenUnneeded=yes*) ;; *) return 1 ;; esac
+    shown=$(systemctl show -p StopWhenUnneeded,LoadState,ActiveState,WantedBy,RequiredBy,BoundBy -- "$1") || exit 1
+    case $shown in
+    *StopWhenUnneeded=yes*) ;;
+    *LoadState=loaded* | *ActiveState=inactive*) return 1 ;;
+    *) is_in "$1" "$needed" || return 1 ;;
+    esac
     (
         properties=$NL$shown$NL
         for key in WantedBy RequiredBy BoundBy; do
@@ -150,7 +158,7 @@ add_others() {
     get_wanted
     get_units RequiredBy
     for word in $wanted; do
-        if ! is_in "$word" "$seen" && { is_in "$word" "$value" || stops_when_unneeded "$word"; }; then
+        if ! is_in "$word" "$seen" && { is_in "$word" "$value" || is_implied_member "$word"; }; then
             seen="$seen $word" others="$others $word"
         fi
     done

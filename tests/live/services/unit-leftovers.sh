@@ -61,6 +61,21 @@ for when in before after; do
     [ $when = after ] || on_server systemctl daemon-reload
 done
 
+write_unit upholds.target '[Unit]' Upholds=loose@2011.service
+write_unit binds.target '[Unit]' BindsTo=loose@2012.service
+write_unit parts.target '[Unit]' 'Wants=kept.service removed.service masked.service'
+write_unit kept.service '[Unit]' PartOf=parts.target '[Service]' 'ExecStart=sleep 1000'
+write_unit removed.service '[Unit]' PartOf=parts.target '[Service]' 'ExecStart=sleep 2013'
+write_unit masked.service '[Unit]' PartOf=parts.target '[Service]' 'ExecStart=sleep 2014'
+on_server systemctl start {upholds,binds,parts}.target && wait_for 30 is_left 2011 &&
+    on_server sh -c 'cd /etc/systemd/system && rm removed.service masked.service && systemctl -q mask masked &&
+        systemctl stop upholds.target binds.target' || lab_broken "can't change the units"
+check "a target that leaves a unit of Upholds= running is not stopped" is_seen upholds.target 2011
+check "nor one of BindsTo=" is_seen binds.target 2012
+check "a target with members that have lost their files stops" says_stopped unit stop parts.target
+check "with the member that was removed" not is_left 2013
+check "and the one that was masked" not is_left 2014
+
 check "the output of a failed status command is not a status" not says_stopped \
     run_scripts 'commands/unit.sh commands/status.sh' baton-own 'echo running: db; echo stopped: web; exit 1'
 
