@@ -250,7 +250,9 @@ function List:queue_added(node, statuses)
         end
     end
     for _, i in ipairs(serves and queued or {}) do
-        statuses[i] = { state = "running", detail = "added to the configuration, not started yet", is_queued = true }
+        local other = self:find_unchecked_node(node, i)
+        statuses[i] = { state = "running", is_queued = true, detail = "added to the configuration, not started yet"
+            .. (other and (": it may run on %s"):format(other.name) or "") }
     end
 end
 
@@ -428,13 +430,22 @@ function List:find_broken(node, addresses)
     end
 end
 
+-- A node was proven clear only of the resources that the group had at that time. A peer checks itself.
+function List:find_unchecked_node(node, i)
+    for _, other in ipairs(self[i].exclusive and group.nodes or {}) do
+        if other ~= node and other.transport ~= "peer" and (self.seen[other][i] or {}).state ~= "stopped" then
+            return other
+        end
+    end
+end
+
 --- The first resource that an edit has added, and that is now to be started on the node.
 ---@param node Node
 ---@return integer? index
 function List:find_added(node)
     local seen = self.seen[node]
     for i in ipairs(self) do
-        if seen.added[i] and seen[i] and seen[i].is_queued then
+        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_unchecked_node(node, i) then
             return i
         end
     end

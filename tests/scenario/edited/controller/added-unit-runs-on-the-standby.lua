@@ -1,0 +1,12 @@
+-- The simulator knows only units that the group has had, so the unit is removed first.
+return scenario "an added unit runs on a standby that does not answer" {
+    set { units = "data db cache" },
+    at(20, reload { set = { units = "data db" } }),
+    at(25, failover { to = "server02" }),
+    at(35, failover { to = "server01" }),
+    at(50, bring_up("server02", "service:cache"), refuse_login "server02"),
+    at(60, reload { set = { units = "data db cache" } }),
+    at(120, recover "server02"),
+    expect.not_said("cache on server01 is up", { from = 50, to = 120 }),
+    expect.said({ "cache on server02 is down", "cache on server01 is up" }, { from = 120, to = 170 }),
+}
