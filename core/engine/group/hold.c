@@ -61,7 +61,9 @@ static void hold_until_clear(struct group *g, struct group_effects *fx, int node
     const struct group_node *n = &g->node[node];
     char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
 
-    if (n->serving != GROUP_UNSURE && n->listener[0] != '\0') {
+    if (!n->managed) {
+        FORMAT_TEXT(advice, ". Start batond there. If it is off: baton failover %s", g->name);
+    } else if (n->serving != GROUP_UNSURE && n->listener[0] != '\0') {
         SET_TEXT(
             advice, ", and belongs to no resource. Stop that process; if it is another service, "
                     "set shared-port=\"true\"");
@@ -84,7 +86,7 @@ static int find_blocking_node(
 {
     int node = facts->server[row->server];
 
-    if (node != GROUP_NOBODY && g->node[node].managed &&
+    if (node != GROUP_NOBODY && (g->node[node].managed || (g->epoch == 0 && !g->node[node].met)) &&
         (row->order == DECISION_TELL || (row->order == DECISION_FENCE && node == g->hold_node))) {
         return node;
     }

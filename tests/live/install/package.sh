@@ -138,6 +138,7 @@ require "the units" manual_type server01 $page units 'apt() { :; }'
 check "... now it can" not key_is_unreadable
 check "the members of etcd are as the page shows them" wait_for 60 members_are_as_shown
 require "it starts" manual_type server01 $page start
+require "an operator starts the service, because server02 has no Baton" wait_for 90 on baton failover mail
 require "server01 serves by its lease" wait_for 90 lab_is_active server01
 check "the guardian has a unit of its own" on systemctl is-active baton-guardian
 before=$(fingerprint) process=$(property baton-guardian MainPID)

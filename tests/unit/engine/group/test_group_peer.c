@@ -299,6 +299,10 @@ TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
     ck_refused(
         order(1, GROUP_CMD_FAILOVER, 1),
         "Baton is still starting: another node may serve already, and would report that within");
+    pass_to(30000);
+    ck_said(1, "server01 is not confirmed stopped: its Baton is silent");
+    ck_assert(!serves(1));
+    ck_assert_int_eq(order(1, GROUP_CMD_FAILOVER, 1), BATON_OK);
     until(serves(1));
     ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
 }
