@@ -228,13 +228,20 @@ local function request_single_status(r, node)
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end
 
+local function report_presence(on_found, status)
+    if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" then
+        on_found()
+    end
+end
+
 ---@alias NodeStatus { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean? }
 
 --- Make a function that checks these resources, and who listens on these ports, with one request.
 --- That function waits, and returns nil and why if the node does not answer. `reuse_since`: see status_cache.new.
+--- It calls `on_found` as soon as an answer shows an exclusive resource or a listener.
 ---@param list Resource[]  all with the same `login`
 ---@param ports? integer[]  with this list, which may be empty, the request also asks for the boot of the node
----@return fun(node: Node, reuse_since: number?): NodeStatus?, string?
+---@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?
 function resource.status_checker(list, ports)
     local items, item_of, addresses, is_watched = {}, {}, {}, {}
     for i, r in ipairs(list) do
@@ -251,7 +258,7 @@ function resource.status_checker(list, ports)
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
     local request_batch = status_cache.new(items, list[1].login, addresses)
-    return function(node, reuse_since)
+    return function(node, reuse_since, on_found)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
             local result
@@ -260,32 +267,36 @@ function resource.status_checker(list, ports)
                 return nil, remote.complaint(result)
             end
         end
-        for i, r in ipairs(list) do
-            local why
-            if item_of[i] then
-                statuses[i] = parse_status(r, answer[item_of[i]] or "no output")
-            elseif is_watched[i] and answer and node.transport == "ssh" then
-                if not answer[r] then -- It is kept with the answer, and repeated with it.
-                    answer[r], why = request_single_status(r, node)
-                end
-                statuses[i] = answer[r] and copy(answer[r])
-            else
-                statuses[i], why = request_single_status(r, node)
-            end
-            if not statuses[i] then
-                return nil, why
-            end
-        end
         for i = n_commands + 1, #items do
             local status = status_request.parse_line(answer[i] or "")
             if items[i].port then
                 statuses.ports[items[i].port] = status
                     or { state = "unknown", detail = (answer[i] or "no output"):match "[^\n]*" }
+                report_presence(on_found, statuses.ports[items[i].port])
             elseif status and status.state ~= "unknown" then
                 statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
             else
                 statuses.boot = false
             end
+        end
+        for i, r in ipairs(list) do
+            statuses[i] = item_of[i] and parse_status(r, answer[item_of[i]] or "no output")
+            report_presence(r.exclusive and on_found, statuses[i])
+        end
+        for i, r in ipairs(list) do
+            local why
+            if is_watched[i] and answer and node.transport == "ssh" then
+                if not answer[r] then -- It is kept with the answer, and repeated with it.
+                    answer[r], why = request_single_status(r, node)
+                end
+                statuses[i] = answer[r] and copy(answer[r])
+            elseif not item_of[i] then
+                statuses[i], why = request_single_status(r, node)
+            end
+            if not statuses[i] then
+                return nil, why
+            end
+            report_presence(r.exclusive and on_found, statuses[i])
         end
         return statuses
     end

@@ -367,7 +367,8 @@ function List:status(node, periodic)
     periodic = periodic and not recorded
     owner.checker = owner.checker or resource.status_checker(self, self:listener_ports(recorded))
     local began = now()
-    local statuses, why = owner.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil)
+    local statuses, why = owner.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil,
+        node.out and function() self.seen[node].report_by = began + resource.status_timeout end)
     if not statuses then
         for i in ipairs(self) do -- Probes decide while the node does not answer.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
@@ -413,6 +414,7 @@ function List:status(node, periodic)
             seen.prepared_boot = nil
         end
     end
+    seen.report_by = nil
     return runs, detail, share, flat
 end
 
@@ -551,6 +553,16 @@ function List:finish(node, i, state, done, why)
     return done, why
 end
 
+-- A status check may need several requests. If one has found something on another node that counts as clear, the
+-- engine must learn that before a start is sent.
+function List:await_findings(node)
+    for _, other in ipairs(group.nodes) do
+        while other ~= node and now() < (self.seen[other].report_by or -math.huge) do
+            sleep(0.05)
+        end
+    end
+end
+
 --- Start one resource, and wait until it runs and its probes have passed.
 ---@param i integer
 ---@param node Node
@@ -563,6 +575,7 @@ function List:start(i, node, timeout)
         record.old[node]:prepare_start()
     end
     record:await_durable()
+    self:await_findings(node)
     self.seen[node].prepared_boot = nil -- A soft reboot ends the unit of shutdown.lua, but not the boot.
     self.seen[node].added[i] = nil
     if record.old[node] then
