@@ -316,5 +316,6 @@ void belief_mirror(struct group *g, int node, const struct group_member *member)
     }
     summarize(g, node, member->serving, member->serving_why);
     SET_TEXT(n->listener, member->has_listener ? member->serving_why : "");
+    n->met = n->met || n->alive;
     n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
 }

@@ -23,14 +23,16 @@ static int64_t own_timeout_ms(int64_t reported_ms)
     return reported_ms > 0 ? reported_ms + OWN_TIMEOUT_MARGIN_MS : DEFAULT_TIMEOUT_MS;
 }
 
-/* Each timeout doubles the time of the next start, on whichever node: they share their data. */
+/* Each timeout doubles the time of the next start. A service has the same data on all nodes, so it
+ * counts those of the others too. */
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
 {
     int64_t ms = g->rules.resource[resource].start_timeout_ms;
     int timeouts = 0;
 
-    for (int i = 0; i < g->n_nodes && !g->rules.resource[resource].address; i++) {
-        timeouts += g->node[i].start_timeouts;
+    for (int i = 0; i < g->n_nodes; i++) {
+        timeouts +=
+            i == node || !g->rules.resource[resource].address ? g->node[i].start_timeouts : 0;
     }
     ms = ms > 0 ? ms : own_timeout_ms(g->node[node].resource[resource].status.start_timeout_ms);
     return hold_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);

@@ -198,7 +198,6 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
         maintenance_mirror(g, fx, node, m);
     }
     g->node[node].alive = m != NULL;
-    n->met = n->met || n->alive;
     p->rests[node] = m != NULL && m->rests;
     p->hold[node] = m != NULL ? m->hold : GROUP_HOLD_NONE;
     m = m != NULL ? m : &silent;
