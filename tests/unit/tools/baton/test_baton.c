@@ -65,7 +65,7 @@ TEST(status_says_who_holds_it_and_why_it_stays)
 TEST(status_of_a_hold_says_what_to_do)
 {
     cli_run("status empty");
-    cli_says("empty may be DOWN. server01 does not answer. ");
+    cli_says("empty may be DOWN for 1 min 30 s. server01 does not answer. ");
     cli_says("BLOCKED (unconfirmed) for 1 min 25 s");
     cli_says("baton confirm-stopped empty server01 --reason");
 }
@@ -410,7 +410,7 @@ TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
     ck_assert_ptr_eq(strchr(cli_out, '\n') + 1, cli_out + strlen(cli_out));
     cli_run("check empty");
     cli_ends(2);
-    cli_says("BATON CRITICAL - empty may be DOWN.");
+    cli_says("BATON CRITICAL - empty may be DOWN for 1 min 30 s.");
     cli_says("Is server01 off? Then: baton confirm-stopped empty server01");
     cli_run("check"); /* both: the worst counts, and what is well is not named */
     cli_ends(2);
