@@ -16,7 +16,7 @@ require "the old instance is seen" wait_for 30 lab_log_has "keeps its previous c
 lab_configure_groups <<<"$with_unit" || lab_broken "can't name the unit"
 require "the unit is accepted" lab_baton reload
 require "status shows the old instance" wait_for 30 lab_status \
-    '.nodes[0].resources[1] | .state == "running" and (.detail | test("previous configuration"))'
+    '.nodes[0].resources[1] | .state == "pending" and (.detail | test("previous configuration"))'
 require "the group is ready" wait_for 60 lab_all_well server01
 check "the service was not interrupted" started_once
 require "the service moves" lab_baton failover --wait
