@@ -55,6 +55,26 @@ static int names_with(const json_t *list, const char *key, const char *word, cha
 
 /* ---- The consequence ------------------------------------------------------------------------- */
 
+/* An address on one node and a service on another are not two instances. */
+static bool has_duplicate_resource(const json_t *group)
+{
+    int running[GROUP_RESOURCES_MAX] = {0};
+    const json_t *node;
+    size_t i;
+
+    EACH_NODE(group, i, node)
+    {
+        const json_t *resources = json_object_get(node, "resources");
+
+        for (size_t r = 0; r < json_array_size(resources) && r < GROUP_RESOURCES_MAX; r++) {
+            if (is(json_array_get(resources, r), "state", "running") && ++running[r] > 1) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void say_state(const json_t *group, struct verdict *verdict)
 {
     const json_t *nodes = json_object_get(group, "nodes");
@@ -63,7 +83,8 @@ static void say_state(const json_t *group, struct verdict *verdict)
     int running = names_with(nodes, "status", "running", names);
 
     /* What peers say of each other comes late, so a move among them may look like two. */
-    if (running > 1 && !json_is_object(json_object_get(group, "peers"))) {
+    if (running > 1 && has_duplicate_resource(group) &&
+        !json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->state, "runs TWICE, on %s", names);
     } else if (is(group, "serves", "yes")) {
         SAY(verdict->state, "runs on %s", text_of(group, "served_by"));

@@ -118,9 +118,9 @@ static const struct {
     {DOWN "'active_node':'','nodes':[" UNSURE "," SERVER02 "]",
      {"mail is DOWN for 10 s. server02 is ready.\n"}},
 
-    {"'active_node':'','blocked':{'name':'two-serve'},'nodes':[{'name':'a','status':'running'},{'"
-     "name':'b','"
-     "status':'running'}]",
+    {"'active_node':'','blocked':{'name':'two-serve'},'nodes':["
+     "{'name':'a','status':'running','resources':[{'name':'db','state':'running'}]},"
+     "{'name':'b','status':'running','resources':[{'name':'db','state':'running'}]}]",
      {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
     {WAITS("unconfirmed", "server01", "'answers':false"),
      {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
