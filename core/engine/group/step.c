@@ -98,7 +98,7 @@ bool step_timed_out(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
-    return g->now_ms >= step->due_ms - (step->due_ms - step->began_ms) / 20;
+    return g->now_ms >= step->due_ms - (step->due_ms - step->began_ms) / 10;
 }
 
 /* A silent node is not fenced before then: a snapshot or a live migration takes a second or two. */
