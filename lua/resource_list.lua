@@ -250,7 +250,7 @@ function List:queue_added(node, statuses)
         end
     end
     for _, i in ipairs(serves and queued or {}) do
-        local other = self:find_unchecked_node(node, i)
+        local other = self:find_rival(node, i)
         statuses[i] = { state = "running", is_queued = true, detail = "added to the configuration, not started yet"
             .. (other and (": it may run on %s"):format(other.name) or "") }
     end
@@ -432,10 +432,10 @@ function List:find_broken(node, addresses)
     end
 end
 
--- A node was proven clear only of the resources that the group had at that time. A peer checks itself.
-function List:find_unchecked_node(node, i)
+-- Another node on which the resource may run.
+function List:find_rival(node, i)
     for _, other in ipairs(self[i].exclusive and group.nodes or {}) do
-        if other ~= node and other.transport ~= "peer" and (self.seen[other][i] or {}).state ~= "stopped" then
+        if other ~= node and not other.out then
             return other
         end
     end
@@ -447,7 +447,7 @@ end
 function List:find_added(node)
     local seen = self.seen[node]
     for i in ipairs(self) do
-        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_unchecked_node(node, i) then
+        if seen.added[i] and seen[i] and seen[i].is_queued and not self:find_rival(node, i) then
             return i
         end
     end
@@ -503,6 +503,16 @@ function List:awaited_probes(index)
     return names
 end
 
+-- On a slow line the timeout follows the round-trip time, as that of a scheduled probe does. Waits.
+function List:run_probe(name, node)
+    local p, login = self.probes[name], self.login and node[self.login]
+    local timeout = login and login.last == "ok" and math.min(2 * login.latency, resource.status_timeout) or 0
+    if timeout > (p.timeout or 1) then
+        p = setmetatable({ timeout = timeout }, { __index = p })
+    end
+    return self.host.ask(p, node)
+end
+
 -- Returns the function that tells resource.start whether the probes have passed.
 function List:readiness(index, node)
     local names, next_name, warning, clients_since, excuse_at = self:awaited_probes(index), 1, nil, nil, -math.huge
@@ -524,7 +534,7 @@ function List:readiness(index, node)
             clients_since = clients_since or name == "clients" and now() or nil
             local ok, detail = false, "not tried"
             if not (conflict and self.probes[name].via == "floating") then
-                ok, detail = self.host.ask(self.probes[name], node)
+                ok, detail = self:run_probe(name, node)
             end
             local excuse = not ok and (is_excused(name) or not self:has_passed(name) and "it has never passed"
                 or self:is_optional(index, name, ok == nil) and "it has no result")

@@ -28,13 +28,40 @@ static const struct {
     /* clang-format on */
 };
 
+/* Of the exclusive resources, in any order; never 0. */
+static uint32_t hash_resources(const struct group_rules *list)
+{
+    uint64_t sum = 0;
+
+    for (int i = 0; i < list->n_resources; i++) {
+        const struct group_resource_rules *r = &list->resource[i];
+        uint64_t hash = text_hash(text_hash(TEXT_HASH, r->name), r->kind);
+
+        sum += r->exclusive ? hash ^ hash >> 29 : 0;
+    }
+    return (uint32_t)(sum % UINT32_MAX) + 1;
+}
+
+/* A status or a stop proves nothing about a resource that is added later. Returns true if the node
+ * was cleared for another list than this one. */
+static bool check_scope(struct group_node *n, const struct group_rules *list)
+{
+    if (n->belief == GROUP_MAY_RUN || n->belief_scope == 0 ||
+        n->belief_scope == hash_resources(list)) {
+        return false;
+    }
+    n->belief = GROUP_NO_RECORD;
+    return true;
+}
+
 void belief_load(struct group *g, const struct group_memory *memory)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].resource =
             memory_zeroed((size_t)g->rules.n_resources, sizeof(struct group_resource));
         g->node[i].belief = memory->belief[i];
-        g->node[i].belief_boot = memory->belief_boot[i];
+        g->node[i].belief_scope = memory->belief_scope[i];
+        check_scope(&g->node[i], &g->rules);
     }
 }
 
@@ -43,19 +70,24 @@ void belief_load(struct group *g, const struct group_memory *memory)
 void belief_update(struct group *g, struct group_effects *fx, int node, enum evidence evidence)
 {
     struct group_node *n = &g->node[node];
-    uint32_t boot = evidence == EVIDENCE_SEEN ? n->boot : 0;
     struct group_record *record;
+    uint32_t scope;
 
-    if ((rules[evidence].from & BIT(n->belief)) == 0 ||
-        (n->belief == rules[evidence].to && n->belief_boot == boot)) {
+    if ((rules[evidence].from & BIT(n->belief)) == 0) {
+        return;
+    }
+    scope = evidence == EVIDENCE_SEEN                                   ? n->boot
+            : evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED ? 0
+                                                                        : hash_resources(&g->rules);
+    if (n->belief == rules[evidence].to && n->belief_scope == scope) {
         return;
     }
     n->belief = rules[evidence].to;
-    n->belief_boot = boot;
+    n->belief_scope = scope;
     record = effects_record(g, fx, GROUP_REC_BELIEF, rules[evidence].why);
     record->node = node;
     record->value[0] = n->belief;
-    record->value[1] = boot;
+    record->value[1] = scope;
     if (group_is_clear(n)) {
         n->listener[0] = '\0';
         n->stop_fails = 0;
@@ -194,16 +226,24 @@ void belief_change_resources(struct group *g, int node, const struct group_rules
 {
     struct group_node *n = &g->node[node];
     struct group_resource *list = memory_zeroed((size_t)new_rules->n_resources, sizeof *list);
+    int added = new_rules->n_resources;
 
     for (int to = 0; to < new_rules->n_resources; to++) {
         for (int from = 0; from < g->rules.n_resources; from++) {
             if (strcmp(new_rules->resource[to].name, g->rules.resource[from].name) == 0 &&
                 strcmp(new_rules->resource[to].kind, g->rules.resource[from].kind) == 0) {
                 list[to] = n->resource[from];
+                added--;
             }
         }
     }
-    if (new_rules->n_resources < g->rules.n_resources && n->serving == GROUP_YES && !n->whole) {
+    if (!n->managed && n->belief_scope != 0) {
+        n->belief = GROUP_CLEAR; /* as the peer has reported, perhaps of the new list */
+        check_scope(n, new_rules);
+    } else if (added > 0 && check_scope(n, new_rules)) {
+        belief_drop_status(g, node, "no status since a resource was added");
+    } else if (
+        new_rules->n_resources < g->rules.n_resources && n->serving == GROUP_YES && !n->whole) {
         belief_drop_status(g, node, "no answer yet"); /* What did not run may be gone. */
     }
     memory_free(n->resource);
@@ -230,7 +270,8 @@ void belief_end_pause(struct group *g, struct group_effects *fx, int node)
 void belief_review(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
-    bool rebooted = n->belief_boot != 0 && n->boot != 0 && n->boot != n->belief_boot;
+    bool rebooted = n->belief == GROUP_MAY_RUN && n->belief_scope != 0 && n->boot != 0 &&
+                    n->boot != n->belief_scope;
 
     if (n->serving == GROUP_NO && n->listener[0] == '\0' && !fencing_token_pending(g, node) &&
         (!operation_is_on(g, node) || operation_is(g, DECISION_FENCE))) {
@@ -318,4 +359,6 @@ void belief_mirror(struct group *g, int node, const struct group_member *member)
     SET_TEXT(n->listener, member->has_listener ? member->serving_why : "");
     n->met = n->met || n->alive;
     n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
+    n->belief_scope = member->may_run ? 0 : member->belief_scope;
+    check_scope(n, &g->rules);
 }

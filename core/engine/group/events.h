@@ -224,7 +224,7 @@ enum group_record_kind {
     GROUP_REC_PAUSE,
     GROUP_REC_RESUME,
     GROUP_REC_HOLD,
-    GROUP_REC_BELIEF, /* `value`: the enum group_belief of `node`, and its belief_boot */
+    GROUP_REC_BELIEF, /* `value`: the enum group_belief of `node`, and its belief_scope */
     GROUP_REC_NOTE,   /* anything else worth knowing at 3 a.m. */
     GROUP_REC_DRILL,  /* its name is that of a group_drill */
     /* These are told and not kept. The group makes the first, the controller the others. */

@@ -93,7 +93,7 @@ static void remember_belief(struct group_memory *memory, const struct group_reco
 
     if (record->node != GROUP_NOBODY) {
         memory->belief[record->node] = valid ? (enum group_belief)record->value[0] : GROUP_MAY_RUN;
-        memory->belief_boot[record->node] = valid ? (uint32_t)record->value[1] : 0;
+        memory->belief_scope[record->node] = valid ? (uint32_t)record->value[1] : 0;
     }
 }
 

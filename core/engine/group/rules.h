@@ -174,7 +174,7 @@ struct group_memory {
     bool paused;
     char paused_why[GROUP_TEXT_MAX]; /* "" if it is not known */
     enum group_belief belief[GROUP_NODES_MAX];
-    uint32_t belief_boot[GROUP_NODES_MAX]; /* see struct group_node */
+    uint32_t belief_scope[GROUP_NODES_MAX]; /* see struct group_node */
     struct group_open_move open;
     struct group_start_failure start_failure[GROUP_NODES_MAX];
     int n_moves;

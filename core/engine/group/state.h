@@ -84,8 +84,10 @@ struct group_node {
 
     /* Written by belief.c only. */
     enum group_belief belief;
-    uint32_t belief_boot; /* MAY_RUN: the last boot in which anything may have run; 0: not known */
-    uint32_t boot;        /* hash of its boot ID at the last status; 0: not known */
+    /* MAY_RUN: the last boot in which anything may have run. Otherwise a hash of the resources that
+     * were proven stopped. 0: any boot, or all resources. */
+    uint32_t belief_scope;
+    uint32_t boot;                   /* hash of its boot ID at the last status; 0: not known */
     struct group_resource *resource; /* [rules.n_resources] */
     enum group_answer serving;       /* is an exclusive resource not stopped? UNSURE: no status */
     bool whole;                      /* all resources were up, as far as is known */
@@ -423,8 +425,9 @@ struct group_member {
     int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
     enum fsm_state state;
     enum group_answer serving, fit;
-    bool may_run;      /* a resource was started or seen on it, and no stop has cleared it */
-    bool has_listener; /* see struct group_status; `serving_why` names it */
+    bool may_run;          /* a resource was started or seen on it, and no stop has cleared it */
+    uint32_t belief_scope; /* see struct group_node; 0 if it may run */
+    bool has_listener;     /* see struct group_status; `serving_why` names it */
     char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];
     bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
                    has another configuration */

@@ -108,7 +108,7 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
     int64_t no_status_ms = node_unseen_ms(g, node) + NO_STATUS_MS;
     int64_t silent_ms = n->heard_ms + GROUP_SILENT_MS;
 
-    if (n->belief == GROUP_NO_RECORD) {
+    if (n->belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
     if (facts_stuck(g, node) || n->heard_ms == 0) {

@@ -103,7 +103,7 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
             json_pack(
                 "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*}", "belief", (int)memory->belief[i],
                 "maintenance", text_json(memory->maintenance[i]), "leaving",
-                (int)memory->leaving[i], "boot", (json_int_t)memory->belief_boot[i], "told",
+                (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i], "told",
                 (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i],
                 "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
                 maintenance_json(&memory->maintenance_wall[i]), "start_failure",
@@ -217,7 +217,7 @@ static void read_servers(json_t *object, const struct site *group, struct group_
             memory->start_failure[node].wall_ms = number(failure, "time");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->belief[node] = read_belief(value);
-            memory->belief_boot[node] = (uint32_t)number(value, "boot");
+            memory->belief_scope[node] = (uint32_t)number(value, "scope");
             memory->token_way[node] =
                 (uint32_t)json_integer_value(json_object_get(value, "told_way"));
             memory->token_directory[node] = (uint32_t)number(value, "token_directory");

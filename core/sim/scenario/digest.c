@@ -60,7 +60,7 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
                   (uint64_t)n->given_up << 8 | (uint64_t)n->shutting_down << 9 |
                   (uint64_t)n->whole << 10 | (uint64_t)(n->listener[0] != '\0') << 11 |
                   (uint64_t)n->stranger << 12 | (uint64_t)n->forgetful << 13 |
-                  (uint64_t)(n->belief_boot == n->boot) << 14 | (uint64_t)n->stop_fails << 16 |
+                  (uint64_t)(n->belief_scope == n->boot) << 14 | (uint64_t)n->stop_fails << 16 |
                   (uint64_t)n->start_timeouts << 32);
     hash = n->failing_ms != 0 ? mix_age(hash, now_ms, n->failing_ms) : hash;
     hash = n->stop_fails > 0 ? mix_age(hash, now_ms, n->stop_failed_ms) : hash;

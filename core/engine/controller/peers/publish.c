@@ -59,6 +59,7 @@ static size_t publish_describe(const struct controller *c, struct group_member *
     member->state = n->state;
     member->serving = n->serving;
     member->may_run = n->belief == GROUP_MAY_RUN;
+    member->belief_scope = member->may_run ? 0 : n->belief_scope;
     member->has_listener = n->listener[0] != '\0';
     member->fit = n->fit;
     copy_text(member->state_why, n->state_why);
@@ -90,7 +91,8 @@ static bool matters(const struct group_member *now, const struct group_member *t
 
     if (now->state != then->state || now->serving != then->serving || now->fit != then->fit ||
         now->may_run != then->may_run || now->has_listener != then->has_listener ||
-        now->rests != then->rests || now->hold != then->hold || now->policy != then->policy ||
+        now->belief_scope != then->belief_scope || now->rests != then->rests ||
+        now->hold != then->hold || now->policy != then->policy ||
         now->maintenance_until_ms != then->maintenance_until_ms ||
         (now->serving_why[0] == '\0') != (then->serving_why[0] == '\0') || /* its first look */
         now->request.id != then->request.id || now->n_probes != then->n_probes ||

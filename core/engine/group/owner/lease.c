@@ -215,7 +215,7 @@ static void follow_snapshot(struct group *g, struct group_effects *fx)
         peer_set_owner(g, fx, other, "");
     }
     if (g->owner == p->self && p->passed_by != GROUP_NOBODY &&
-        group_is_clear(&g->node[p->passed_by])) {
+        g->node[p->passed_by].belief != GROUP_MAY_RUN) {
         p->passed_by = GROUP_NOBODY;
     }
     if (p->has_snapshot && p->held_before && (g->owner == p->self || p->owner != p->self)) {

@@ -171,6 +171,7 @@ static json_t *value_of_member(const struct group_member *member)
         (int)member->rests, "hold", group_hold_name((enum group_hold)member->hold), "policy",
         policy, "probes", probes);
     json_object_set_new(value, "may_run", json_boolean(member->may_run));
+    json_object_set_new(value, "scope", json_integer(member->belief_scope));
     json_object_set_new(value, "listener", json_boolean(member->has_listener));
     json_object_set_new(value, "reported", json_integer(member->reported_wall_ms));
     add_resources(value, member);
@@ -372,6 +373,7 @@ static bool value_to_member(
         member->has_listener = json_is_true(json_object_get(value, "listener"));
         member->rests = rests != 0;
         member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
+        member->belief_scope = (uint32_t)json_integer_value(json_object_get(value, "scope"));
         to_maintenance(value, member);
         to_prepare(value, member);
         good = to_member(&words, member, why, size) && to_probes(probes, member, why, size) &&

@@ -595,3 +595,21 @@ TEST(whatever_came_before_a_node_without_the_lease_ends_stopped)
             s.trace + (strlen(s.trace) > 2500 ? strlen(s.trace) - 2500 : 0));
     }
 }
+
+TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
+{
+    struct group_member member = standby;
+    struct group_rules renamed;
+
+    begin(0);
+    member.belief_scope = s.group->node[SELF].belief_scope;
+    publish(2, &member);
+    ck_assert(group_is_clear(&s.group->node[2]));
+    renamed = s.rules;
+    strcpy(renamed.resource[0].name, "another");
+    ck_assert_int_eq(group_set_rules(s.group, &renamed, NULL), BATON_OK);
+    ck_assert(!group_is_clear(&s.group->node[2]));
+    ck_assert(!group_is_clear(&s.group->node[SELF]));
+    ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
+    ck_assert(group_is_clear(&s.group->node[2]));
+}

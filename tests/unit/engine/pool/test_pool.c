@@ -512,7 +512,7 @@ TEST(all_that_records_say_arrives)
     sent.move_wall_ms[0] = 1797761862056;
     sent.move_wall_ms[1] = 1797761862999;
     sent.granted_wall_ms = 1797761863000;
-    sent.belief_boot[1] = 0xfedcba98;
+    sent.belief_scope[1] = 0xfedcba98;
     sent.forced = true;
     sent.forced_node = 1;
     sent.belief[0] = GROUP_CLEAR;
@@ -537,7 +537,7 @@ TEST(all_that_records_say_arrives)
     again = saved_state_write(&got, &group[0]);
     ck_assert_str_eq(again, text);
     ck_assert_str_eq(got.paused_why, sent.paused_why);
-    ck_assert_int_eq(got.belief_boot[1], 0xfedcba98);
+    ck_assert_int_eq(got.belief_scope[1], 0xfedcba98);
     ck_assert(got.forced && got.forced_node == 1 && got.open.id == 11);
     ck_assert(got.belief[0] == GROUP_CLEAR && got.belief[1] == GROUP_MAY_RUN);
     ck_assert(got.open.by_operator);

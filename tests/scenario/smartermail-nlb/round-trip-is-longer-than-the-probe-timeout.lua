@@ -1,0 +1,5 @@
+return scenario "the round trip to the standby is longer than the timeout of the probes" {
+    at(10, break_service("server01", "MailService")),
+    at(30, slow("controller", "server02", 0.8)),
+    expect.serves("server02", { from = 120, to = 300 }),
+}
