@@ -374,8 +374,32 @@ local function units_of(spec)
     return units
 end
 
-local MAY_KILL = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd/state.sh" .. "\n"
-    .. script_file "preflight/may_kill.sh"
+local UNIT_STATE = script_file "linux/cgroup.sh" .. "\n" .. script_file "systemd/state.sh" .. "\n"
+local MAY_KILL   = UNIT_STATE .. script_file "preflight/may_kill.sh"
+local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
+
+-- No status shows what a unit leaves outside its members and their cgroups.
+local function complete_stop(spec)
+    local units = {}
+    for _, r in ipairs(spec.resources) do
+        units[#units + 1] = r.kind == "unit" and r or nil
+    end
+    return #units > 0 and check {
+        name = "complete-stop", title = "a stop ends all that the units start",
+        run = function(node)
+            for _, r in ipairs(units) do
+                local result = node:exec { timeout = 20,
+                    command = remote.shell(ESCAPES, r.unit, r.port and not r.shared_port and "port" or "") }
+                if not result.ok then
+                    return remote.unanswered(result)
+                elseif result.out ~= "" then
+                    return false, result.out:match "^([^\n]*)\n?([^\n]*)"
+                end
+            end
+            return true
+        end,
+    }
+end
 
 -- A start or a stop needs only the right for the unit itself, so a missing member would show first at a kill.
 local function may_kill(spec)
@@ -449,6 +473,7 @@ function preflight.checks(spec, tools)
     if #units > 0 then
         list[#list + 1] = check(autostart(units))
     end
+    list[#list + 1] = complete_stop(spec) or nil
     list[#list + 1] = group.peers and may_kill(spec) or nil
     if group.share and can_be_reached(spec) then
         list[#list + 1] = check(share(spec, tools))

@@ -340,6 +340,19 @@ end
 --- The host sets this: it tells what a task waits for, as a part of "timed out after …".
 resource.note = function(_) end
 
+--- A node terminates a command shortly before its deadline. Then this waits for the deadline of the caller, so that the
+--- step ends as timed out and not as unanswered.
+---@param result Result  of a command that had all the time of its step
+---@param timeout number
+---@return Result
+function resource.await_timeout(result, timeout)
+    if result.terminated then
+        resource.note(result.detail:match "^timed out[^:]*: (.*)" or result.detail)
+        sleep(timeout)
+    end
+    return result
+end
+
 -- Returns whether the command succeeded (nil: the node does not answer), why not, and the status that it printed.
 local function run_command(r, verb, node, timeout)
     local command = r[verb]
@@ -350,7 +363,7 @@ local function run_command(r, verb, node, timeout)
         end
         return done or done == nil and why == nil or done, why
     end
-    local result = send(r, verb, node, timeout)
+    local result = resource.await_timeout(send(r, verb, node, timeout), timeout)
     local done, why = remote.done(result)
     return done, why, done and not command.op and status_request.parse_line(result.out) or nil
 end

@@ -623,8 +623,9 @@ function List:sync(node, timeout)
     if #shares == 0 then
         return true, "there is no share to sync"
     end
-    return remote.done(node:exec { command = remote.shell(SYNC, table.unpack(shares)), effect = "share.sync",
-        timeout = timeout }, table.concat(shares, ", "))
+    local result = node:exec { command = remote.shell(SYNC, table.unpack(shares)), effect = "share.sync",
+        timeout = timeout }
+    return remote.done(resource.await_timeout(result, timeout), table.concat(shares, ", "))
 end
 
 return resource_list

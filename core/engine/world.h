@@ -372,8 +372,9 @@ struct world_result {
     size_t out_len;
     const char *err; /* standard error; never NULL */
     size_t err_len;
-    bool cut;      /* some of out or err was thrown away */
-    bool shadowed; /* it was not made (WORLD_UNKNOWN): `detail` says what would have been */
+    bool cut;        /* some of out or err was thrown away */
+    bool terminated; /* the node has ended the command, shortly before its deadline */
+    bool shadowed;   /* it was not made (WORLD_UNKNOWN): `detail` says what would have been */
     /* With WORLD_FAIL. TCP: the host is there, and nothing listens on that port. LEASE: the store
      * takes nothing that is written, from nobody. GUARD ASK: it lacks its hardware watchdog. */
     bool refused;

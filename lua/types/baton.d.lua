@@ -482,6 +482,7 @@ function from_base64(text) end
 ---@field out string      standard output, or the body
 ---@field err string      standard error
 ---@field cut boolean     some of the output was discarded
+---@field terminated boolean  the node has ended the command, up to a second before its timeout
 ---@field refused boolean tcp: the host is there, and nothing listens on that port
 
 ---@class ExecRequest

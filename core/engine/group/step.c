@@ -93,12 +93,9 @@ int group_step_attempts(const struct group *group, enum group_step_kind kind, in
                                       : 1;
 }
 
-/* A node ends a command shortly before the controller's deadline. */
 bool step_timed_out(const struct group *g)
 {
-    const struct group_step_state *step = &g->operation.step;
-
-    return g->now_ms >= step->due_ms - (step->due_ms - step->began_ms) / 10;
+    return g->now_ms >= g->operation.step.due_ms;
 }
 
 /* A silent node is not fenced before then: a snapshot or a live migration takes a second or two. */

@@ -425,7 +425,7 @@ void request_read(lua_State *L, enum world_kind kind, int node, struct world_req
 void request_push_result(lua_State *L, const struct world_result *result)
 {
     luaL_checkstack(L, 3, NULL);
-    lua_createtable(L, 0, 10);
+    lua_createtable(L, 0, 11);
     lua_pushboolean(L, result->outcome == WORLD_OK);
     lua_setfield(L, -2, "ok");
     lua_pushboolean(L, result->outcome == WORLD_FAIL);
@@ -444,6 +444,8 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "err");
     lua_pushboolean(L, result->cut);
     lua_setfield(L, -2, "cut");
+    lua_pushboolean(L, result->terminated);
+    lua_setfield(L, -2, "terminated");
     lua_pushboolean(L, result->refused);
     lua_setfield(L, -2, "refused");
 }

@@ -195,6 +195,7 @@ static void judge_answer(
                                                         : judge_token(call, result);
         break;
     case FRAME_TIMEOUT:
+        result->terminated = true;
         set_detail(
             call, "timed out after %.6g s: the command was terminated%s%s",
             (double)call->head.timeout_ms / 1000, colon_before(call->last_line), call->last_line);

@@ -83,3 +83,13 @@ write_unit baton-guardian.service '[Service]' User=baton ExecStart=true
 check "preflight asks for the right to kill the same members" test \
     "$(run_scripts 'systemd/state.sh preflight/may_kill.sh' escaped.target required)" = \
     ' escaped.target a\x2db@2001.service required.service requires@2002.service'
+
+find_escapes() { run_scripts 'systemd/state.sh preflight/escapes.sh' "$@"; }
+reports() { find_escapes "$1" | grep -F "$2"; }
+write_unit wrapper.service '[Unit]' Wants=loose@2015.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
+write_unit mnt.mount '[Mount]' What=tmpfs Where=/mnt Type=tmpfs LazyUnmount=yes
+check "preflight finds a daemon that does not stop with its wrapper" reports wrapper PartOf=wrapper.service
+check "a lazy unmount" reports mnt.mount LazyUnmount
+check "and a process outside the cgroup" reports simple@2008 'outside its cgroup'
+check "unless a port shows that process" test -z "$(find_escapes simple@2008 port)"
+check "members are no finding" test -z "$(find_escapes escaped.target)$(find_escapes required)"
