@@ -27,6 +27,10 @@ is_own_daemon() {
 
 has_port=${2:-} started='' each=inspect_unit
 read_state "$1"
+case ${seen%% *} in
+"$1" | "$1".service) ;;
+*) report "$1 is only an alias, which systemctl disable removes" "name the unit ${seen%% *} in the configuration" ;;
+esac
 for unit in $started; do
     is_in "$unit" "$seen" || ! is_own_daemon "$unit" ||
         report "$1 starts $unit, and does not stop it" \

@@ -11,6 +11,13 @@ PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID,Bound
 PROPERTIES=$PROPERTIES,ExecMainStatus,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
 PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy,Upholds,BindsTo
 
+# What systemd forgets about a unit is kept here until the next boot. A peer without root owns /run/baton.
+NOTES=/run/baton-units
+[ -w /run ] || NOTES=/run/baton/units
+
+# write_note NAME TEXT
+write_note() { { mkdir -p $NOTES && printf '%s\n' "$2" >"$NOTES/$1"; } 2>/dev/null; }
+
 # Sets $value to the property $1 of the unit in $properties.
 get() {
     case $properties in
@@ -81,6 +88,11 @@ has_failed_to_stop() {
 read_unit() {
     properties=$NL$(systemctl show -p "$PROPERTIES" -- "$1")$NL || exit 1
     get Id && id=$value
+    # `systemctl disable` removes an alias, and leaves the unit running.
+    case $id in '' | "$1" | "$1".service) ;; *) write_note "$1.alias" "$id" ;; esac
+    if [ -e "$NOTES/$1.alias" ] && get LoadState && [ "$value" != loaded ]; then
+        read -r id <"$NOTES/$1.alias" && properties=$NL$(systemctl show -p "$PROPERTIES" -- "$id")$NL || exit 1
+    fi
     get Type && type=$value
     get SubState && sub=$value
     get Job && job=$value
@@ -89,6 +101,7 @@ read_unit() {
     read_timeouts
     get ActiveState
     unit_detail="$value ($sub)"
+    case $value in active | inactive) [ ! -e "$NOTES/$id.stuck" ] || rm -f "$NOTES/$id.stuck" ;; esac
     case $value:$job in
     active:* | reloading:* | refreshing:*) unit_state=running ;;
     activating:*) unit_state=starting ;;
@@ -99,7 +112,8 @@ read_unit() {
         [ "$value" = inactive ] || { get Result && unit_detail="failed ($value)"; }
         if has_processes; then
             unit_state=failed unit_detail="$unit_detail, but $left"
-        elif [ "$unit_detail" != inactive ] && has_failed_to_stop; then
+        elif [ "$unit_detail" != inactive ] && { [ -e "$NOTES/$id.stuck" ] || has_failed_to_stop; }; then
+            write_note "$id.stuck" '' # A start that fails erases the result of the stop.
             unit_state=failed unit_detail="ExecStop has failed; undo its effect, then run: systemctl reset-failed $id"
         fi
         ;;

@@ -93,3 +93,19 @@ check "a lazy unmount" reports mnt.mount LazyUnmount
 check "and a process outside the cgroup" reports simple@2008 'outside its cgroup'
 check "unless a port shows that process" test -z "$(find_escapes simple@2008 port)"
 check "members are no finding" test -z "$(find_escapes escaped.target)$(find_escapes required)"
+
+write_unit real.service '[Service]' 'ExecStart=sleep 2016' '[Install]' Alias=nickname.service
+on_server systemctl -q enable --now real && unit status nickname >/dev/null || lab_broken "can't start the unit"
+check "preflight finds an alias" reports nickname 'name the unit real.service'
+on_server systemctl -q disable real
+check "a unit is still seen when its alias is gone" is_seen nickname 2016
+check "and stopped" says_stopped unit stop nickname
+check "with its process" not is_left 2016
+
+write_unit host.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStop=false \
+    'ExecStart=systemd-run --unit guest sh -c "exec sleep 2017"'
+on_server systemctl start host && wait_for 30 is_left 2017 && not says_stopped unit stop host &&
+    not on_server systemctl start host 2>/dev/null || lab_broken "the stop and the second start must fail"
+check "a failed start does not erase a failed stop" is_seen host 2017
+on_server systemctl reset-failed host
+check "a person does" says_stopped unit status host
