@@ -10,7 +10,8 @@
 --             retired or added, and the old list stands in for the new one. The same holds for a new order.
 --
 -- An entry has ended when today's resources have taken its place. A status alone proves nothing, so it still gets its
--- stop. All entries are forgotten when the node is clear and none of them is seen there.
+-- stop. All entries are forgotten when the node is clear, none of them is seen there, and no other node may still
+-- serve with them.
 
 local resource = require "resource"
 local serial   = require "serial"
@@ -51,6 +52,10 @@ end
 
 local function is_needed(entry)
     return not (entry.retired or entry.ended)
+end
+
+local function stands_in(entry)
+    return is_needed(entry) and not entry.is_current
 end
 
 local function is_present(status)
@@ -166,7 +171,9 @@ function old_resources.new(record, node, entries, today)
         self:match(entry)
         self.entries[#self.entries + 1] = not (entry.ended and entry.is_current) and entry or nil
     end
-    return self:arrange()
+    local old = self:arrange()
+    self.edit_epoch = find(self.entries, stands_in) and group.epoch
+    return old
 end
 
 --- The entries as plain data.
@@ -261,6 +268,15 @@ function Old:end_entries(ending)
     self.record:set_old(self.node, self:arrange())
 end
 
+-- May another node still serve with the old resources? A peer's record is not known, but it ends with a move.
+function Old:is_used_elsewhere()
+    return find(group.nodes, function(other)
+        local old = self.record.old[other]
+        return other ~= self.node and not other.out
+            and (old and find(old.entries, stands_in) or other.transport == "peer" and self.edit_epoch == group.epoch)
+    end)
+end
+
 -- Checks the outdated entries, and ends or forgets them if that is due. Waits.
 -- `epoch` is the one in which they were last seen. While it lasts, a start is a repair and uses them again.
 function Old:review(is_superseded)
@@ -269,10 +285,12 @@ function Old:review(is_superseded)
     if commands ~= self.commands or self.record.old[self.node] ~= self then
         return -- A start or a stop has overtaken this answer.
     end
-    local is_clear = was_clear and self.node.out and not find(outdated, function(e) return is_present(e.status) end)
+    local is_seen = find(outdated, function(entry) return is_present(entry.status) end)
+    local is_clear = was_clear and self.node.out and not is_seen
     self.clear_since = is_clear and (self.clear_since or now())
-    if is_clear and (now() - self.clear_since >= UNKNOWN_MAX
-        or not find(outdated, function(entry) return entry.status.state == "unknown" end)) then
+    self.is_proven = self.is_proven and not is_seen or is_clear and (now() - self.clear_since >= UNKNOWN_MAX
+        or not find(outdated, function(entry) return entry.status.state == "unknown" end))
+    if self.is_proven and not self:is_used_elsewhere() then
         return self.record:set_old(self.node, nil)
     end
     local remaining = find(outdated, function(entry) return is_needed(entry) and entry.status.state ~= "stopped" end)
@@ -337,7 +355,9 @@ end
 --- Before a start: unless it is a repair, today's resources take the place of old ones that are stopped. Waits.
 function Old:prepare_start()
     self.commands = self.commands + 1
-    if self.epoch ~= group.epoch or self.start_failed then
+    if self.is_proven then
+        self.record:set_old(self.node, nil)
+    elseif self.epoch ~= group.epoch or self.start_failed then
         self:review()
     end
 end

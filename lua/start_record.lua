@@ -73,6 +73,25 @@ function Record:hash_probe(name)
     return self.host.hash(serial.encode { fields, p.via == "floating" and group.floating })
 end
 
+-- A node that the record does not know may be a renamed one. So it gets a copy of the entries of a node that is gone,
+-- if possible of one whose entries have not ended.
+local function inherit_entries(saved)
+    local is_listed, best, fewest = {}, nil, math.huge
+    for _, node in ipairs(group.nodes) do
+        is_listed[node.name] = true
+    end
+    for name, entries in pairs(saved.nodes) do
+        local ended = 0
+        for _, entry in ipairs(entries or {}) do
+            ended = ended + (entry.ended and 1 or 0)
+        end
+        if entries and not is_listed[name] and ended < fewest then
+            best, fewest = entries, ended
+        end
+    end
+    return best and serial.decode(serial.encode(best))
+end
+
 function Record:restore(saved)
     self.is_restored = true
     for name, ends in pairs(saved.outages) do
@@ -87,7 +106,8 @@ function Record:restore(saved)
     end
     for _, node in ipairs(group.nodes) do
         if node.transport ~= "peer" then
-            local entries = saved.nodes[node.name] or list_entries(saved.today, node)
+            local entries = saved.nodes[node.name] or saved.nodes[node.name] == nil and inherit_entries(saved)
+                or list_entries(saved.today, node)
             self.old[node] = old_resources.new(self, node, entries, list_entries(self.today, node))
         end
     end
@@ -112,7 +132,7 @@ end
 function Record:save()
     local nodes = {}
     for _, node in ipairs(group.nodes) do
-        nodes[node.name] = self.old[node] and self.old[node]:export()
+        nodes[node.name] = self.old[node] and self.old[node]:export() or false
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages }))
