@@ -225,7 +225,7 @@ static int find_waiting_target(const struct group *g)
 {
     int rival = facts_rival(g, g->owner);
 
-    if (g->owner == GROUP_NOBODY ||
+    if (g->owner == GROUP_NOBODY || !g->node[g->owner].managed ||
         (g->node[g->owner].fit != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
         return GROUP_NOBODY;
     }

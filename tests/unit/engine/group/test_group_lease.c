@@ -613,3 +613,15 @@ TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
     ck_assert(group_is_clear(&s.group->node[2]));
 }
+
+TEST(a_standby_that_is_not_clear_never_stops_an_unhealthy_owner)
+{
+    struct group_member unhealthy = active;
+
+    begin(0);
+    unhealthy.fit = GROUP_NO;
+    publish(0, &unhealthy);
+    strcpy(s.rules.resource[0].name, "another");
+    ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
+    ck_assert(!decision_acts(group_decision(s.group)));
+}
