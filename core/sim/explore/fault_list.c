@@ -195,7 +195,11 @@ static void add_portion(
             fault_list_add(menu, a_fault(&action, portion), false);
         }
         break;
-    case SIM_SHAPE_ADDRESS:
+    case SIM_SHAPE_ADDRESS: /* Without an interface it is NLB's, whose MAC address never moves. */
+        if (portion->kind != SIM_MISS_ADDRESS || site->interface != NULL) {
+            fault_list_add(menu, a_fault(&action, portion), false);
+        }
+        break;
     case SIM_SHAPE_NONE:
     case SIM_SHAPE_TIME:
         fault_list_add(menu, a_fault(&action, portion), false);
