@@ -138,14 +138,13 @@ int64_t group_kept_ms(const struct group *group)
            (moves < 3 ? 0 : hold_backoff_ms(GROUP_KEEP_MS, 4, moves - 2, GROUP_DAY_MS));
 }
 
-/* A policy may leave a server that serves only after some time. Where the server's own probes have
- * failed it does not serve, and may be left at once, unless the policy gave up the other server for
- * the same reason a moment ago, and that one is not seen well since: then the probe may be wrong.
+/* Damping delays a move away from a node that serves. A node whose own probes or requirements fail
+ * is left at once, unless the policy has just given up the target too: then a probe may be wrong.
  */
 static enum baton_err admit_leaving(const struct group *g, int to, struct baton_error *error)
 {
     int64_t until_ms = group_kept_ms(g);
-    bool well = g->owner != GROUP_NOBODY && node_is_well(g, g->owner);
+    bool well = g->owner != GROUP_NOBODY && node_is_well(g, g->owner) && !facts_lacks(g, g->owner);
 
     if (!well && until_ms > g->moved_ms + GROUP_NO_BETTER_MS) {
         until_ms = g->moved_ms + GROUP_NO_BETTER_MS;
