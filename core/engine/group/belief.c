@@ -28,26 +28,22 @@ static const struct {
     /* clang-format on */
 };
 
-/* Of the exclusive resources, in any order; never 0. */
-static uint32_t hash_resources(const struct group_rules *list)
+static uint32_t count_exclusive(const struct group_rules *list)
 {
-    uint64_t sum = 0;
+    uint32_t count = 0;
 
     for (int i = 0; i < list->n_resources; i++) {
-        const struct group_resource_rules *r = &list->resource[i];
-        uint64_t hash = text_hash(text_hash(TEXT_HASH, r->name), r->kind);
-
-        sum += r->exclusive ? hash ^ hash >> 29 : 0;
+        count += list->resource[i].exclusive;
     }
-    return (uint32_t)(sum % UINT32_MAX) + 1;
+    return count;
 }
 
-/* A status or a stop proves nothing about a resource that is added later. Returns true if the node
- * was cleared for another list than this one. */
+/* A status or a stop proves nothing about a resource that is added later. A replacement counts as
+ * the same service. Returns true if the node was cleared for a shorter list than this one. */
 static bool check_scope(struct group_node *n, const struct group_rules *list)
 {
     if (n->belief == GROUP_MAY_RUN || n->belief_scope == 0 ||
-        n->belief_scope == hash_resources(list)) {
+        n->belief_scope >= count_exclusive(list)) {
         return false;
     }
     n->belief = GROUP_NO_RECORD;
@@ -76,9 +72,10 @@ void belief_update(struct group *g, struct group_effects *fx, int node, enum evi
     if ((rules[evidence].from & BIT(n->belief)) == 0) {
         return;
     }
-    scope = evidence == EVIDENCE_SEEN                                   ? n->boot
-            : evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED ? 0
-                                                                        : hash_resources(&g->rules);
+    scope = evidence == EVIDENCE_SEEN ? n->boot
+            : evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED
+                ? 0
+                : count_exclusive(&g->rules);
     if (n->belief == rules[evidence].to && n->belief_scope == scope) {
         return;
     }
@@ -226,21 +223,19 @@ void belief_change_resources(struct group *g, int node, const struct group_rules
 {
     struct group_node *n = &g->node[node];
     struct group_resource *list = memory_zeroed((size_t)new_rules->n_resources, sizeof *list);
-    int added = new_rules->n_resources;
 
     for (int to = 0; to < new_rules->n_resources; to++) {
         for (int from = 0; from < g->rules.n_resources; from++) {
             if (strcmp(new_rules->resource[to].name, g->rules.resource[from].name) == 0 &&
                 strcmp(new_rules->resource[to].kind, g->rules.resource[from].kind) == 0) {
                 list[to] = n->resource[from];
-                added--;
             }
         }
     }
     if (!n->managed && n->belief_scope != 0) {
         n->belief = GROUP_CLEAR; /* as the peer has reported, perhaps of the new list */
         check_scope(n, new_rules);
-    } else if (added > 0 && check_scope(n, new_rules)) {
+    } else if (check_scope(n, new_rules)) {
         belief_drop_status(g, node, "no status since a resource was added");
     } else if (
         new_rules->n_resources < g->rules.n_resources && n->serving == GROUP_YES && !n->whole) {

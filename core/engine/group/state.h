@@ -84,7 +84,7 @@ struct group_node {
 
     /* Written by belief.c only. */
     enum group_belief belief;
-    /* MAY_RUN: the last boot in which anything may have run. Otherwise a hash of the resources that
+    /* MAY_RUN: the last boot in which anything may have run. Otherwise the number of resources that
      * were proven stopped. 0: any boot, or all resources. */
     uint32_t belief_scope;
     uint32_t boot;                   /* hash of its boot ID at the last status; 0: not known */

@@ -194,9 +194,11 @@ static void describe_other(
         s->lacks =
             lacks ||
             peer_admit(g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
-    } else if (now->owner == GROUP_NOBODY && !now->elsewhere && !runs_here(g)) {
+    } else if (
+        now->owner == GROUP_NOBODY && !now->elsewhere && !(runs_here(g) && self_of(g)->whole)) {
         /* Before the first grant, the service may run on a node that has no Baton yet. */
-        s->clear = n->belief != GROUP_MAY_RUN && (n->met || g->epoch > 0 || intent->by_operator);
+        s->clear = (n->belief != GROUP_MAY_RUN || runs_here(g)) &&
+                   (n->met || g->epoch > 0 || intent->by_operator);
     }
 }
 

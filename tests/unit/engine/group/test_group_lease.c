@@ -596,18 +596,24 @@ TEST(whatever_came_before_a_node_without_the_lease_ends_stopped)
     }
 }
 
+static void add_resource(struct group_rules *rules)
+{
+    rules->resource[rules->n_resources] = rules->resource[0];
+    strcpy(rules->resource[rules->n_resources++].name, "another");
+}
+
 TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
 {
     struct group_member member = standby;
-    struct group_rules renamed;
+    struct group_rules longer;
 
     begin(0);
     member.belief_scope = s.group->node[SELF].belief_scope;
     publish(2, &member);
     ck_assert(group_is_clear(&s.group->node[2]));
-    renamed = s.rules;
-    strcpy(renamed.resource[0].name, "another");
-    ck_assert_int_eq(group_set_rules(s.group, &renamed, NULL), BATON_OK);
+    longer = s.rules;
+    add_resource(&longer);
+    ck_assert_int_eq(group_set_rules(s.group, &longer, NULL), BATON_OK);
     ck_assert(!group_is_clear(&s.group->node[2]));
     ck_assert(!group_is_clear(&s.group->node[SELF]));
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
@@ -621,7 +627,7 @@ TEST(a_standby_that_is_not_clear_never_stops_an_unhealthy_owner)
     begin(0);
     unhealthy.fit = GROUP_NO;
     publish(0, &unhealthy);
-    strcpy(s.rules.resource[0].name, "another");
+    add_resource(&s.rules);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
     ck_assert(!decision_acts(group_decision(s.group)));
 }
