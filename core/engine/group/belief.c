@@ -269,7 +269,8 @@ void belief_review(struct group *g, struct group_effects *fx, int node)
                     n->boot != n->belief_scope;
 
     if (n->serving == GROUP_NO && n->listener[0] == '\0' && !fencing_token_pending(g, node) &&
-        (!operation_is_on(g, node) || operation_is(g, DECISION_FENCE))) {
+        (!operation_is_on(g, node) || operation_is(g, DECISION_FENCE) ||
+         (n->shutting_down && !step_starts_resource(g)))) {
         belief_update(
             g, fx, node,
             n->shutting_down ? EVIDENCE_STOPPED

@@ -81,6 +81,8 @@ static void review_operation(struct group *g, struct group_effects *fx)
         review_fence(g, fx, same);
     } else if (facts_paused(g) && (op->row->bars & DECISION_PAUSED) != 0) {
         operation_abort(g, fx, g->paused_why);
+    } else if (g->node[op->node].shutting_down && group_is_clear(&g->node[op->node])) {
+        operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
     } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].serving == GROUP_YES) {
         operation_interrupt(g, fx, "a resource has started again during the sync");
     } else if (rival != GROUP_NOBODY) {

@@ -162,6 +162,20 @@ TEST(a_clean_shutdown_hands_over_without_a_stop_or_a_fence)
     ck_traced("server01 does not serve: it is shutting down");
 }
 
+TEST(the_proof_of_a_shutdown_counts_during_an_operation)
+{
+    s.node[0].stop_hangs = true;
+    order(GROUP_CMD_FAILOVER, 1);
+    story_until(&s, story_is_at(&s, GROUP_STEP_STOP));
+    story_set_serving(&s, 0, false);
+    s.node[0].dirty = false;
+    s.node[0].stopped_at_shutdown = true;
+    story_check(&s, 0);
+    story_power_off(&s, 0);
+    story_pass(&s, 1000);
+    ck_assert(story_serves(&s, 1));
+}
+
 TEST_EACH(a_fence_or_an_operator_clears_a_node, 2)
 {
     s.group->rules.fence_unconfirmed = true;
