@@ -115,6 +115,9 @@ static void lose(struct group *g, struct group_effects *fx)
     peer_give_up(g, fx, why);
     p->lost = n->instance_reported = !group_is_clear(n);
     n->stop_fails = 0;
+    if (operation_is(g, DECISION_START) && step_starts_resource(g)) {
+        node_start_failed(g, p->self); /* On a bad line no start may ever end: others go first. */
+    }
     operation_abort(g, fx, why);
 }
 
