@@ -8,13 +8,14 @@ lab_up records
 lab_guard "${LAB_SLOW_GUEST[@]}" unconfirmed=fence
 require "the client writes" wait_for 30 lab_client_writes
 count_processes() { lab_on "$1" ps --no-headers -N --ppid 2 | wc -l; }
-declare -A before=([server01]=$(count_processes server01) [server02]=$(count_processes server02))
 has_few_more_processes() { lab_on "$1" ps -N --ppid 2 -o stat,etimes,args && (($(count_processes "$1") < before[$1] + 20)); }
 disturbed() { lab_is_off server01 || lab_is_off server02 || lab_served_by server02; }
 
 lab_power_off files
 require "status names the share" wait_for 60 lab_headline_has share
 require "status does not say that the service runs" wait_for 30 lab_headline_has DOWN
+# The first hung probes have made Baton open further logins, which it keeps.
+declare -A before=([server01]=$(count_processes server01) [server02]=$(count_processes server02))
 require "nothing moves, and nobody is fenced" not wait_for 90 disturbed
 # A request that is under way has up to 11 processes. Those of hung probes would stay.
 check "hung probes do not pile up" wait_for 10 lab_each has_few_more_processes
