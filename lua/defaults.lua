@@ -440,6 +440,23 @@ local function check_services(list)
     end
 end
 
+-- A share is mounted on every node, and a mount resource on only one.
+local function check_shares(list)
+    for _, r in ipairs(list) do
+        local name = r.unit and r.unit:match "^(.*)%.mount$"
+        local mount = name and "/" .. name:gsub("%-", "/"):gsub("\\x(%x%x)", function(hex)
+            return string.char(tonumber(hex, 16))
+        end) .. "/"
+        for _, p in pairs(mount and list.probes or {}) do
+            local path = p.kind == "share" and (p.path or group.share)
+            if path and (path .. "/"):sub(1, #mount) == mount then
+                error(("the share %s must be mounted on all nodes, but the resource %s mounts it on only one: remove"
+                    .. " the share or the resource"):format(path, r.name), 0)
+            end
+        end
+    end
+end
+
 --- Fill in all that the policy leaves out. `spec` is changed into what the host reads.
 ---@param spec PolicySpec
 ---@param host table
@@ -465,6 +482,7 @@ function defaults.complete(spec, host)
     if wanted then
         check_addresses(list)
         check_services(list)
+        check_shares(list)
         items = complete_remediation(list, set, spec.remediation)
         spec.health = spec.health or default_health(list, merge({}, spec.probes or {}), spec.warn_only or {})
         spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set),
@@ -485,7 +503,7 @@ function defaults.complete(spec, host)
     end
     merge(spec.probes, list.probes)
     spec.resources, spec.remediation = { table.unpack(list) }, items
-    spec.resources.stop_list = list.todays_stop_list
+    spec.resources.stop_list, spec.resources.required = list.todays_stop_list, list.services
     spec.unconfirmed, spec.settle = spec.unconfirmed or set.unconfirmed, spec.settle or set.settle
     spec.status_every = spec.status_every or set.every
     spec.look_deadline = spec.look_deadline or set.look_deadline

@@ -380,7 +380,10 @@ local ESCAPES    = UNIT_STATE .. script_file "preflight/escapes.sh"
 
 -- No status shows what a unit leaves outside its members and their cgroups.
 local function complete_stop(spec)
-    local units = {}
+    local units, required = {}, {}
+    for _, r in pairs(spec.resources.required or {}) do
+        required[#required + 1] = r.unit
+    end
     for _, r in ipairs(spec.resources) do
         units[#units + 1] = r.kind == "unit" and r or nil
     end
@@ -389,7 +392,8 @@ local function complete_stop(spec)
         run = function(node)
             for _, r in ipairs(units) do
                 local result = node:exec { timeout = 20,
-                    command = remote.shell(ESCAPES, r.unit, r.port and not r.shared_port and "port" or "") }
+                    command = remote.shell(ESCAPES, r.unit, r.port and not r.shared_port and "port" or "",
+                        table.concat(units_of(spec), " "), table.concat(required, " ")) }
                 if not result.ok then
                     return remote.unanswered(result)
                 elseif result.out ~= "" then

@@ -276,6 +276,8 @@ function List:find_listener(node, statuses, old)
     for port, status in pairs(statuses.ports) do
         if status.state == "running" and not explained[port] then
             return ("%s listens on port %d"):format(status_request.name_listener(port, node) or status.detail, port)
+        elseif status.state == "stopping" and not explained[port] then
+            return ("%s has closed port %d, but still runs"):format(status.detail, port)
         end
     end
 end

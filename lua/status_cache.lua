@@ -21,6 +21,8 @@ local function build_command(items, answer, addresses)
                 command[#command + 1] = "pid=" .. pid
             end
             all_run = all_run and state == "running"
+        elseif item.port and (answer[i] or ""):find "^stopping" then
+            return nil
         elseif item.port and not all_run then
             command[#command + 1] = "port=" .. item.port
         end

@@ -6,8 +6,9 @@
 --   STATE[ unready][ timed_out][ restarts=N][ start_timeout=S][ stop_timeout=S][ watch=PID]…: detail
 --
 -- STATE is stopped, starting, running, stopping, failed or unknown. "unready" says that the resource could not be
--- started on this node. A port is "stopped: …" or "running: who listens". The node is "running: BOOT", where
--- BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by itself while it shuts down.
+-- started on this node. A port is "stopped: …", "running: who listens" or "stopping: who has listened, and lives".
+-- The node is "running: BOOT", where BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by
+-- itself while it shuts down.
 -- "timed_out" says that the resource is there but was too slow to answer: if it has probes, they decide.
 -- "watch" says that the state lasts until one of these processes ends, or systemd starts or ends any unit.
 
@@ -71,7 +72,7 @@ status_request.listener_command = listener_command
 ---@return string? process  "pid 4711 (postgres)"
 function status_request.name_listener(port, node)
     local result = not remote.is_windows(node)
-        and node:exec { command = listener_command(port, node, "-p"), timeout = 1 }
+        and node:exec { command = listener_command(port, node, "-p", "remember"), timeout = 1 }
     local status = result and result.ok and status_request.parse_line(result.out)
     return status and status.state == "running" and status.detail or nil
 end

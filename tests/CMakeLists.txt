@@ -185,7 +185,7 @@ foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fen
   script(live/${name}.sh LONG ALONE BUILDS programs)
 endforeach()
 foreach(name commands-change-at-a-restart commands-change-at-a-reload
-        crash-loop idle-client interface-is-renamed nodes-are-renamed-before-a-move
+        crash-loop idle-client interface-is-renamed nodes-are-renamed-before-a-move port-closes-before-the-process-ends
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs
         start-waits-in-the-queue target-stops-before-its-members)

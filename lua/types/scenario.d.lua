@@ -545,9 +545,8 @@ function expect.outage(bound) end
 function expect.moves(count) end
 
 ---@param what "two nodes serve"|"nobody serves"|"a move"|"a failover"|"a failback"|"a failed move"|"a fence"|"a hold"|"a command"
----@param when? When
 ---@return Part
-function expect.never(what, when) end
+function expect.never(what) end
 
 --- The text appears in a line of the timeline; several texts must appear in this order.
 ---@param text string|string[]

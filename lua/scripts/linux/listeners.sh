@@ -1,7 +1,19 @@
 # shellcheck shell=sh
 # Prints whether a process listens on the TCP port $1, at a wildcard address or at one of the addresses in $2.
 # At any other address it may be another group's service, and counts only if a login or cron has started it.
-# With -p in $3 it names the process, which takes much longer.
+# With -p in $3 it names the process, which takes much longer. With "remember" in $4 too, that process counts until it
+# has ended: many servers close their port first, and then write their data.
+note=/run/baton-listener
+[ -w /run ] || note=/run/baton/listener
+note=$note-${2%% *}-$1
+
+# Sets $born to the start time of the process $1. Fails if it has ended.
+read_start_time() {
+    read -r stat <"/proc/$1/stat" || return
+    # shellcheck disable=SC2086  # split into fields
+    set -- ${stat##*) }
+    born=${20} && [ "$1:${18}" != Z:1 ]
+} 2>/dev/null
 
 # Prints the listeners as ss does. The kernel writes each 32 bits of an address in its own byte order, so both orders
 # are printed. Any IPv6 address counts.
@@ -32,11 +44,20 @@ while read -r _ _ _ local _ process; do
         ;;
     esac
     case $process in
-    *pid=*) name=${process#*\"} pid=${process#*pid=} && echo "running: pid ${pid%%,*} (${name%%\"*})" ;;
+    *pid=*)
+        name=${process#*\"} name=${name%%\"*} pid=${process#*pid=} pid=${pid%%,*}
+        echo "running: pid $pid ($name)"
+        [ -z "${4:-}" ] || [ "$name" = systemd ] || [ "$pid" = 1 ] || ! read_start_time "$pid" ||
+            echo "$pid $born $name" 2>/dev/null >"$note"
+        ;;
     *) echo 'running: a process' ;;
     esac
     exit 0
 done <<END
 $sockets
 END
+if [ -e "$note" ] && read -r pid noted name <"$note"; then
+    read_start_time "$pid" && [ "$born" = "$noted" ] && echo "stopping: pid $pid ($name)" && exit 0
+    rm -f "$note"
+fi
 echo 'stopped: nobody listens'

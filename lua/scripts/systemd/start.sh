@@ -1,10 +1,23 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2154,SC2086  # follows state.sh and journal.sh; $needed is a list
+# shellcheck disable=SC2154,SC2086,SC2034,SC2317  # follows state.sh and journal.sh; $needed is a list
 # Starts the unit $1 and prints its state. If this script is ended, the job goes on in systemd.
-if error=$(systemctl start -- "$1" 2>&1); then
+
+# Baton spaces its starts itself. systemd's limit could bar them for hours after the cause of the failures is gone.
+reset_start_limit() {
+    case $unit_state:$unit_detail in
+    'stopped:failed (start-limit-hit)') ;;
+    stopped:failed*) journalctl -q -o cat -n 4 -u "$id" 2>/dev/null | grep -q 'repeated too quickly' || return 0 ;;
+    *) return 0 ;;
+    esac
+    systemctl reset-failed -- "$id" && was_limited=true
+}
+try_start() { error=$(systemctl start -- "$1" 2>&1); }
+
+each=reset_start_limit was_limited=false
+if try_start "$1" || { read_state "$1" && $was_limited && try_start "$1"; }; then
     read_state "$1"
     # The start of a unit that is active already does not always start its members.
-    [ "$state" != failed ] || { systemctl start -- $needed 2>/dev/null; read_state "$1"; }
+    [ "$state" != failed ] || { each='' && systemctl start -- $needed 2>/dev/null; read_state "$1"; }
     print_state
     exit 0
 fi

@@ -85,10 +85,12 @@ check "preflight asks for the right to kill the same members" test \
     ' escaped.target a\x2db@2001.service required.service requires@2002.service'
 
 find_escapes() { run_scripts 'systemd/state.sh preflight/escapes.sh' "$@"; }
-reports() { find_escapes "$1" | grep -F "$2"; }
+reports() { find_escapes "$1" "${@:3}" | grep -F "$2"; }
 write_unit wrapper.service '[Unit]' Wants=loose@2015.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
 write_unit mnt.mount '[Mount]' What=tmpfs Where=/mnt Type=tmpfs LazyUnmount=yes
-check "preflight finds a daemon that does not stop with its wrapper" reports wrapper PartOf=wrapper.service
+check "preflight finds a daemon that does not stop with its wrapper" reports wrapper 'starts loose@2015'
+check "unless it is a resource too" test -z "$(find_escapes wrapper '' loose@2015)"
+check "a resource that a requirement starts" reports loose@2015 'the requirement wrapper' '' '' wrapper
 check "a lazy unmount" reports mnt.mount LazyUnmount
 check "and a process outside the cgroup" reports simple@2008 'outside its cgroup'
 check "unless a port shows that process" test -z "$(find_escapes simple@2008 port)"
@@ -109,3 +111,12 @@ on_server systemctl start host && wait_for 30 is_left 2017 && not says_stopped u
 check "a failed start does not erase a failed stop" is_seen host 2017
 on_server systemctl reset-failed host
 check "a person does" says_stopped unit status host
+
+write_unit app.service '[Unit]' Requires=records.service '[Service]' 'ExecStart=sleep 1000'
+check "preflight finds a dependency on a unit that is not enabled" reports app 'starts records.service'
+
+write_unit limited.service '[Unit]' StartLimitIntervalSec=1h StartLimitBurst=2 '[Service]' Restart=on-failure \
+    'ExecStartPre=test -e /run/repaired' 'ExecStart=sleep 2018'
+on_server systemctl start --no-block limited && wait_for 30 on_server systemctl is-failed limited &&
+    on_server touch /run/repaired || lab_broken "can't reach the start limit"
+check "systemd's start limit does not bar a start" run_scripts 'systemd/state.sh systemd/journal.sh systemd/start.sh' limited

@@ -27,3 +27,7 @@ RESOURCES='<unit name="indexer.service"/>' is_refused '' 'does not start or stop
 is_refused 'ip.stop = function() end ip.kill = ip.stop' 'can never move'
 is_refused 'sql.stop = function() end sql.kill = sql.stop' 'can never move'
 is_refused 'sql.start = function() end' 'can never move'
+
+# The repair of the requirement would mount the disk on the standby too.
+is_refused 'if true then return policy { resources = { ip, require("systemd").unit "srv-my\\x2ddisk.mount" },
+    requires = { share = probe.share { path = "/srv/my-disk/db" } } } end' 'mounts it on only one'
