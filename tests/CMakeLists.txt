@@ -188,7 +188,7 @@ foreach(name commands-change-at-a-restart commands-change-at-a-reload
         crash-loop idle-client interface-is-renamed nodes-are-renamed-before-a-move port-closes-before-the-process-ends
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs
-        start-waits-in-the-queue target-stops-before-its-members)
+        start-waits-in-the-queue target-stops-before-its-members unit-starts-its-daemon-with-su)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 foreach(name failed-unit-shows-its-journal groups-with-different-logins hostile-standby restricted-key-with-sudo

@@ -1,8 +1,10 @@
 # shellcheck shell=sh
 # Prints whether a process listens on the TCP port $1, at a wildcard address or at one of the addresses in $2.
 # At any other address it may be another group's service, and counts only if a login or cron has started it.
-# With -p in $3 it names the process, which takes much longer. With "remember" in $4 too, that process counts until it
-# has ended: many servers close their port first, and then write their data.
+# With -p in $3 it names the process, which takes much longer.
+#
+# Many servers close their port first, and then write their data. So a listener that no unit accounts for is noted, and
+# counts until its process has ended: with "remember" in $4, or if it lives in a login, as after `su -`.
 note=/run/baton-listener
 [ -w /run ] || note=/run/baton/listener
 note=$note-${2%% *}-$1
@@ -13,6 +15,25 @@ read_start_time() {
     # shellcheck disable=SC2086  # split into fields
     set -- ${stat##*) }
     born=${20} && [ "$1:${18}" != Z:1 ]
+} 2>/dev/null
+
+# Sets $pid and $name to a noted process that still runs. Fails if there is none.
+find_noted() {
+    [ -e "$note" ] || return 1
+    while read -r pid noted name; do
+        read_start_time "$pid" && [ "$born" = "$noted" ] && return 0
+    done <"$note"
+    rm -f "$note"
+    return 1
+}
+
+# note_processes PORT ADDRESS:PORT: notes all processes that have such a socket.
+note_processes() {
+    ss -Hltnp "sport = :$1" | grep -F " $2 " | grep -o '"[^"]*",pid=[0-9]*' | while IFS='"' read -r _ name pid; do
+        pid=${pid#*=}
+        [ "$name" = systemd ] || [ "$pid" = 1 ] || ! read_start_time "$pid" ||
+            grep -q "^$pid $born " "$note" || echo "$pid $born $name" >>"$note"
+    done
 } 2>/dev/null
 
 # Prints the listeners as ss does. The kernel writes each 32 bits of an address in its own byte order, so both orders
@@ -29,7 +50,7 @@ read_proc() {
         { print "- - - " byte(4) "." byte(3) "." byte(2) "." byte(1) ":0" }' "$2" ${3:+"$3"}
 }
 
-sockets=$(ss -Hltn ${3:+"$3"} "sport = :$1" 2>/dev/null) || sockets=$(read_proc "$1") || exit 1
+sockets=$(ss -Hltne ${3:+"$3"} "sport = :$1" 2>/dev/null) || sockets=$(read_proc "$1") || exit 1
 while read -r _ _ _ local _ process; do
     address=${local%:*} address=${address%\%*} address=${address#\[} address=${address#::ffff:}
     address=${address%\]}
@@ -43,21 +64,17 @@ while read -r _ _ _ local _ process; do
             grep -Eq 'cgroup:.*/(session-[^/]*[.]scope|(sshd?|crond?)(@[^/]*)?[.]service) *$' || continue
         ;;
     esac
+    # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
+    case ${4:-}:$process in
+    remember:*) note_processes "$1" "$local" ;;
+    *cgroup:*/session-*) [ ! /proc/self/ns/net -ef /proc/1/ns/net ] || find_noted || note_processes "$1" "$local" ;;
+    esac
     case $process in
-    *pid=*)
-        name=${process#*\"} name=${name%%\"*} pid=${process#*pid=} pid=${pid%%,*}
-        echo "running: pid $pid ($name)"
-        [ -z "${4:-}" ] || [ "$name" = systemd ] || [ "$pid" = 1 ] || ! read_start_time "$pid" ||
-            echo "$pid $born $name" 2>/dev/null >"$note"
-        ;;
+    *pid=*) name=${process#*\"} pid=${process#*pid=} && echo "running: pid ${pid%%,*} (${name%%\"*})" ;;
     *) echo 'running: a process' ;;
     esac
     exit 0
 done <<END
 $sockets
 END
-if [ -e "$note" ] && read -r pid noted name <"$note"; then
-    read_start_time "$pid" && [ "$born" = "$noted" ] && echo "stopping: pid $pid ($name)" && exit 0
-    rm -f "$note"
-fi
-echo 'stopped: nobody listens'
+if find_noted; then echo "stopping: pid $pid ($name)"; else echo 'stopped: nobody listens'; fi

@@ -120,3 +120,17 @@ write_unit limited.service '[Unit]' StartLimitIntervalSec=1h StartLimitBurst=2 '
 on_server systemctl start --no-block limited && wait_for 30 on_server systemctl is-failed limited &&
     on_server touch /run/repaired || lab_broken "can't reach the start limit"
 check "systemd's start limit does not bar a start" run_scripts 'systemd/state.sh systemd/journal.sh systemd/start.sh' limited
+
+listeners() { run_scripts linux/listeners.sh 8091 127.0.0.1 "$@"; }
+lab_write server01 /opt/prefork <<'END'
+import os, socket, subprocess
+server = socket.create_server(("127.0.0.1", 8091))
+subprocess.run(["sleep", "2019"], pass_fds=[server.fileno()])
+os.execvp("sleep", ["sleep", "2020"])
+END
+on_server systemd-run -q -u prefork python3 /opt/prefork && wait_for 30 is_left 2019 &&
+    listeners -p remember >/dev/null && on_server sh -c "kill $(is_left 2019)" && wait_for 30 is_left 2020 ||
+    lab_broken "can't end the worker"
+check "a master that outlives its worker and its port is seen" not says_stopped listeners
+on_server systemctl stop prefork
+check "until it ends" says_stopped listeners
