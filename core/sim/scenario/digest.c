@@ -108,7 +108,7 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
     hash = hash_mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->owner + 1));
     hash = hash_mix(
         hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->hold);
-    hash = hash_mix(hash, (uint64_t)(g->hold_node + 1));
+    hash = hash_mix(hash, (uint64_t)g->hold_node + 1);
     hash = hash_mix(hash, (uint64_t)(g->seq - g->recorded_seq));
     hash = hash_mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
     hash = hash_mix(hash, g->forced_unasked);
