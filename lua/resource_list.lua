@@ -344,8 +344,9 @@ end
 -- down a move and load an idle node, so it is sent only when its answer may have changed. Waits.
 function List:check_shutdown(node, statuses, periodic)
     local seen = self.seen[node]
+    local is_unprepared = seen.prepared_boot == nil or seen.prepare_again_at ~= nil
     local is_due = seen.shuts_down == nil
-        or node.holds and (statuses[1].state == "stopped" or node.state == "Active" and seen.prepared_boot == nil)
+        or node.holds and (statuses[1].state == "stopped" or node.state == "Active" and is_unprepared)
     if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
         local result = node:exec(status_request.build({ { node = true } }, node, resource.status_timeout / 2))
         if not result.unknown then
@@ -410,11 +411,10 @@ function List:status(node, periodic)
     -- This is not a part of the start: it would lengthen the outage, and an adopted service had no start.
     -- The dry run of `baton restrict` gets an answer without a boot, and must see this request too.
     local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
-    if is_due and seen.prepared_boot ~= statuses.boot then
-        seen.prepared_boot = statuses.boot -- first, so that a concurrent check does not send it too
-        if not shutdown.prepare(self, node, resource.status_timeout) then
-            seen.prepared_boot = nil
-        end
+    if is_due and (seen.prepared_boot ~= statuses.boot or now() >= (seen.prepare_again_at or math.huge)) then
+        -- Set first: a concurrent check must not send it too, and this one may reach its deadline meanwhile.
+        seen.prepared_boot, seen.prepare_again_at = statuses.boot, now() + resource.status_timeout
+        seen.prepare_again_at = not shutdown.prepare(self, node, resource.status_timeout) and now() or nil
     end
     seen.report_by = nil
     return runs, detail, share, flat

@@ -12,11 +12,11 @@ is_pending() { lab_baton status | grep pending; }
 lab_configure "${LAB_QUICK[@]}" unit=records2.service && lab_baton reload >/dev/null && wait_for 30 is_pending ||
     lab_broken "can't replace the unit"
 
-lab_stop_batond && sed -i 's/node name="server/node name="db/' "$LAB_DIR/controller/baton.xml" && lab_start_batond ||
+lab_stop_batond && sed -i 's/node name="server/node name="new_server/' "$LAB_DIR/controller/baton.xml" && lab_start_batond ||
     lab_broken "can't restart batond"
 check "the old unit is still seen" wait_for 30 is_pending
 require "the group is resumed" lab_baton resume
-require "the standby is ready" wait_for 30 lab_is_in_state db02 Standby
+require "the standby is ready" wait_for 30 lab_is_in_state new_server02 Standby
 require "the service moves" lab_baton failover --wait
 check "the old unit is stopped" not lab_on server01 systemctl is-active records
 check "the new one runs" lab_on server02 systemctl is-active records2

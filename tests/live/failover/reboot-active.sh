@@ -7,6 +7,8 @@ lab_enter kernel "$@"
 lab_up records
 lab_guard "${LAB_SLOW_GUEST[@]}" unconfirmed=hold
 require "the client writes" wait_for 30 lab_client_writes
+# The first status check after a start or an adoption does this, which takes a guest seconds.
+require "server01 is prepared" wait_for 30 lab_on server01 systemctl is-active baton-mail-shutdown
 
 # A guest boots within seconds. A real server takes minutes, so this one stays away from the others until the end.
 has_shut_down() { grep -q ' off server01$' "$LAB_DIR/evidence/events"; }
