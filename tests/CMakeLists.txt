@@ -188,7 +188,7 @@ foreach(name commands-change-at-a-restart commands-change-at-a-reload
         crash-loop idle-client interface-is-renamed nodes-are-renamed-before-a-move port-closes-before-the-process-ends
         peer-stops-slower-than-its-lease peers-without-a-guardian postfix-master-dies pid-file-is-lost process-survives-its-unit
         restarted-outside-its-unit service-binds-the-address slow-start start-hangs
-        start-waits-in-the-queue target-stops-before-its-members unit-starts-its-daemon-with-su)
+        start-waits-in-the-queue target-stops-before-its-members)
   script(live/cases/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 foreach(name failed-unit-shows-its-journal groups-with-different-logins hostile-standby restricted-key-with-sudo
@@ -198,7 +198,7 @@ endforeach()
 script(live/peers/unit-restarts.sh LONG ALONE BUILDS programs COST 50)
 foreach(name peers/peer-leaves-a-process peers/peer-reboots-with-a-slow-stop peers/peer-runs-outside-its-unit
         failover/reboot-with-a-socket services/status-command-hangs services/init-script-stops-late
-        services/unit-states services/unit-leftovers)
+        services/unit-states services/unit-leftovers services/unit-starts-its-daemon-with-su)
   script(live/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
 script(live/peers/idle.sh LONG BUILDS programs COST 60)

@@ -2,7 +2,7 @@
 # `su -` takes the daemon out of the unit's cgroup, and ExecStop only sends it a signal. The daemon closes its port, and
 # writes for five more seconds. The lab checks that no other instance writes meanwhile.
 # shellcheck source=tests/live/cases/common
-. "$(dirname "$0")/common"
+. "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
 for server in "${LAB_SERVERS[@]}"; do
