@@ -340,6 +340,12 @@ static bool can_be_ordered(const struct player *player, const struct sim *sim, i
          !passes(sim, place, SIM_STORE))) {
         return false;
     }
+    /* A renewal takes two round trips, which must fit into its interval: see baton-peers(7). */
+    if (sim->peers &&
+        2 * (sim->link[place][SIM_STORE].delay_ms + sim->link[SIM_STORE][place].delay_ms) >=
+            player->setup->run.peers->times.renew_ms) {
+        return false;
+    }
     /* A controller whose gateway answers late takes itself for cut off, and fences nobody. */
     return sim->peers ||
            (passes(sim, place, SIM_GATEWAY) && sim->link[place][SIM_GATEWAY].delay_ms == 0 &&
