@@ -47,7 +47,6 @@ bool peer_end_step(
 /* lease_facts.c */
 void peer_describe(const struct group *g, const struct group_intent *intent, struct situation *now);
 bool peer_is_named(const struct group *g);
-bool peer_awaits_report(const struct group *g, int node);
 bool peer_waits_to_begin(const struct group *g);
 bool peer_goes_on(const struct group *g);
 bool peer_has_no_right(const struct group *g);

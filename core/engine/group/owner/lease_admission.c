@@ -98,7 +98,10 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
                 "%s serves, and nobody owns the group: its own Baton takes it up or stops it",
                 g->node[i].name);
         }
-        if (i != p->self && peer_awaits_report(g, i)) {
+        /* It may have found that it serves and lost the store then; it goes on while its lease
+         * stands. Its first look ends, or its lease does. */
+        if (i != p->self && g->node[i].alive && !g->was_owned &&
+            g->node[i].serving == GROUP_UNSURE && g->node[i].serving_why[0] == '\0') {
             return baton_fail(
                 error, BATON_REFUSED, "%s has not reported yet whether it serves", g->node[i].name);
         }

@@ -169,15 +169,6 @@ bool peer_waits_to_begin(const struct group *g)
                                     g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
-/* At the first start a peer may find that it serves, and lose the store before it has said so. It
- * goes on while its lease stands. */
-bool peer_awaits_report(const struct group *g, int node)
-{
-    const struct group_node *n = &g->node[node];
-
-    return n->alive && !g->was_owned && n->serving == GROUP_UNSURE && n->serving_why[0] == '\0';
-}
-
 /* A peer that owns the group is looked after by its own Baton. Another one that may run a resource
  * blocks a start, but not the one for which it has just passed the lease: its report comes later.
  */
@@ -206,7 +197,7 @@ static void describe_other(
     } else if (
         now->owner == GROUP_NOBODY && !now->elsewhere && !(runs_here(g) && self_of(g)->whole)) {
         /* Before the first grant, the service may run on a node that has no Baton yet. */
-        s->clear = (runs_here(g) ? !peer_awaits_report(g, node) : n->belief != GROUP_MAY_RUN) &&
+        s->clear = (n->belief != GROUP_MAY_RUN || runs_here(g)) &&
                    (n->met || g->epoch > 0 || intent->by_operator);
     }
 }
