@@ -161,6 +161,7 @@ function SelfFence:arm(node)
         return nil, why or "the node does not answer"
     elseif report and (report.state ~= "armed" or report.grant ~= grant) then
         self:observe(node, began, report.grant)
+        state.report, state.renew_at = report, now()
         return nil, "the watcher is stopping the resources, or has another grant"
     elseif not (report and is_prepared) then
         state.refusal, state.arm_at = why or "the stop list could not be stored", now() + ARM_AGAIN
@@ -182,7 +183,10 @@ function SelfFence:prepare_start(node)
     if node.transport == "local" then
         return true, "not needed on the controller's own machine"
     end
-    local is_armed, why = self:arm(node)
+    local is_armed, why = self:is_settled(node) and self:renew(node, self:lease_of(node)) and self:is_settled(node), nil
+    if not is_armed then
+        is_armed, why = self:arm(node)
+    end
     while is_armed == nil and node.serving ~= nil do
         resource.note(why)
         sleep(0.5)
@@ -217,10 +221,13 @@ function SelfFence:keep_lease(node)
     local lease, state = self:lease_of(node), self.nodes[node]
     if not lease or lease.is_revoked or state.refusal and state.report and state.report.state == "none" then
         return true, "there is no lease to renew"
-    elseif now() >= state.renew_at then
-        local report, why = self:renew(node, lease)
-        if not report then
-            return nil, why
+    end
+    for _ = 1, 2 do -- After a gap the first request only fetches a stamp.
+        if now() >= state.renew_at then
+            local report, why = self:renew(node, lease)
+            if not report then
+                return nil, why
+            end
         end
     end
     if (state.report and state.report.age or 0) > lease.seconds then
@@ -243,7 +250,8 @@ function SelfFence:describe(node)
     return nil, "not armed yet"
 end
 
---- Arm the watcher of the active node, also after an adoption or an abandoned takeover, and disarm the others. Waits.
+--- Arm the watcher of the active node, also after an adoption or an abandoned takeover, and disarm the others. The
+--- target of a move is armed while the old node stops or is fenced, so that its start does not wait for that. Waits.
 ---@param node Node
 ---@return boolean? armed  also true if no watcher is needed
 ---@return string detail
@@ -251,16 +259,18 @@ function SelfFence:maintain(node)
     local record, lease, state = self.list:start_record(), self:lease_of(node), self.nodes[node]
     local operation = record.host.operation_on(node)
     local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
+    local is_target = node.state == "FailingOver" or node.state == "FailingBack"
     if operation and not is_abandoned or node.transport == "local" then
         return self:describe(node)
     elseif node.serving == nil then
         if lease and node.out then
             record:change_lease(lease, { is_armed = false })
         end
-    elseif not operation and (node.out or group.paused) then
+    elseif not operation and (node.out and not is_target or group.paused) then
         watcher.disarm(record, node, TIMEOUT)
-    elseif (node.holds or lease) and now() >= state.arm_at and not self:is_settled(node) then
+    elseif (node.holds or is_target or lease) and now() >= state.arm_at and not self:is_settled(node) then
         self:arm(node)
+        self:keep_lease(node) -- After an abandoned takeover little is left of the lease.
     end
     return self:describe(node)
 end

@@ -286,8 +286,9 @@ struct sim_watcher { /* of self-fencing: see watcher.c */
     int64_t stop_ms;             /* its orderly stop begins or continues then; 0: never */
     bool stopping;               /* as the files of these names in lua/scripts/watcher/common.sh */
     int64_t barred_ms;
-    int64_t last_created,
-        attempt; /* on the share: the newest grant; all below `attempt` are revoked */
+    int64_t kill_ms;      /* the orderly stop kills from then on */
+    int64_t last_created; /* the newest grant on the share */
+    int64_t attempt;      /* all grants below this number are revoked */
 };
 
 struct sim_node {

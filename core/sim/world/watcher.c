@@ -95,13 +95,15 @@ void watcher_run(struct sim *sim, int node)
     if (w->stop_ms == 0 || w->stop_ms > sim->now_ms) {
         return;
     }
-    w->barred_ms = w->stopping ? w->barred_ms : sim->now_ms;
+    if (!w->stopping) {
+        w->barred_ms = sim->now_ms;
+        w->kill_ms = (sim->now_ms + lease_end_ms(sim, node)) / 2;
+    }
     w->stopping = true;
     w->stop_ms = sim->now_ms + RETRY_MS;
     for (int i = 0; i < at->n_things; i++) {
         if (model_moves(sim, at->thing[i].name)) {
-            lifecycle_stop(
-                sim, node, &at->thing[i], sim->now_ms - w->barred_ms >= w->lease_ms * 2 / 5);
+            lifecycle_stop(sim, node, &at->thing[i], sim->now_ms >= w->kill_ms);
         }
     }
     if (watcher_may_disarm(sim, node) && lifecycle_sync(sim, node)) {
@@ -180,7 +182,7 @@ static void arm_watcher(struct sim *sim, struct event *event, const struct watch
     struct sim_watcher *w = &sim->node[event->node].watcher;
 
     if (w->grant != 0) {
-        w->grant = request->number > w->grant && !w->stopping ? request->number : w->grant;
+        w->grant = request->number > w->grant ? request->number : w->grant;
     } else if (!model_share_ok(sim, event->node) || sim->node[event->node].shuts_down) {
         fail_watcher_request(event, 1);
     } else {

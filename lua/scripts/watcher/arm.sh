@@ -70,7 +70,8 @@ fi
 mkdir -p "$state" && exec 9<"$state" && flock 9 || exit
 if ! read_grant; then
     check_share 9<&- && create_grant 9<&- && start_watcher "$@"
-elif [ "$grant" -gt "$held" ] && [ ! -e "$state/stopping" ]; then
+elif [ "$grant" -gt "$held" ]; then
+    # Also during an orderly stop: with the new grant the controller keeps that from ending in a reset.
     write_state grant "$grant"
 fi
 report

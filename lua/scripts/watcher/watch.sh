@@ -6,6 +6,15 @@ directory=$2 lease=$(($4 * 100)) tick=$(($5 * 25)) stop_list=$6
 
 pause() { sleep "$(($1 / 100)).$(($1 / 10 % 10))$(($1 % 10))"; } # hundredths of a second
 
+# Sets $left to what remains of the lease. It lasts from the newest renewal, $since.
+read_lease() {
+    for source in controller share; do
+        read -r stamp <"$state/$source" && [ "$stamp" -gt "$since" ] && since=$stamp
+    done
+    read_clock
+    left=$((since + lease - now))
+}
+
 # True while a request of the controller changes something; see record_operation in node.sh.
 has_request() {
     for record in "/run/baton-node-0/$group"@*; do
@@ -20,16 +29,19 @@ bar_starts() (
         read_clock && write_state barred "${now}0"
 )
 
-# The lease runs on meanwhile. A start that was admitted before the bar may outlast a stop, which is then repeated.
+# stop_resources COMMAND…: a start that was admitted before the bar may outlast the command, which then proves nothing.
+stop_resources() {
+    has_request
+    was_idle=$?
+    "$@" && [ $was_idle = 1 ] && sh "$stop_list" sync
+}
+
+# The lease runs on meanwhile, so half of what remains is kept for the kill and the sync.
 stop_and_disarm() {
     echo "the grant is revoked: stopping the resources of $group"
-    timeout -s KILL "$((lease * 4 / 1000))" sh "$stop_list" stop
-    while :; do
-        has_request
-        was_idle=$?
-        sh "$stop_list" kill && [ $was_idle = 1 ] && sh "$stop_list" sync && break
-        pause 20
-    done
+    read_lease
+    stop_resources timeout -s KILL "$((left / 200)).$((left / 20 % 10))1" sh "$stop_list" stop ||
+        until stop_resources sh "$stop_list" kill; do pause 20; done
     rm -f "$state/grant"
 }
 
@@ -69,11 +81,7 @@ since=$now
 echo "$now" >"$state/controller" && echo "$now" >"$state/share" && write_state grant "$3" || exit
 renew_on_share 3>&- &
 while [ -e "$state/grant" ]; do
-    read_clock
-    for source in controller share; do
-        read -r stamp <"$state/$source" && [ "$stamp" -gt "$since" ] && since=$stamp
-    done
-    left=$((since + lease - now))
+    read_lease
     if [ $left -le 0 ]; then
         # Without a sync: the kernel must not deliver cached writes to the share later.
         echo "<0>baton: neither the controller nor the share has renewed the lease of $group" >/dev/kmsg
