@@ -179,6 +179,11 @@ foreach(name daemon/conf-d daemon/journald failover/another-machine failover/lat
   script(live/${name}.sh ALL BUILDS lab COST 20)
 endforeach()
 script(live/failover/failover.sh ALL BUILDS programs COST 30)
+script(live/fencing/self-fence-refused.sh ALL BUILDS programs COST 40)
+script(live/fencing/self-fence.sh ALL ALONE BUILDS programs COST 600)
+foreach(name faults untouched)
+  script(live/fencing/self-fence-${name}.sh LONG ALONE BUILDS programs)
+endforeach()
 script(live/storage/nfs-failover.sh ALL ALONE BUILDS programs COST 600)
 foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fence storage/nfs-cut-without-fence
         storage/nfs-late-write storage/nfs-server-boots-last storage/nfs-server-outage storage/nfs-stale-lock)

@@ -1,0 +1,98 @@
+#!/bin/bash
+# self-fence-faults.sh BUILD [ROUNDS [SEED]]: random faults with self-fencing as the only fence; 100 by default.
+# self-fence-faults.sh BUILD FAULT:SECONDS…: these faults.
+#
+# After each the client must write again without a person. The lab checks that nothing acknowledged is lost, and that no
+# write of the old node arrives after the new one has started. This script checks that each reset had a reason.
+# shellcheck source=tests/live/fencing/common
+. "$(dirname "$0")/common"
+lab_enter kernel "$@"
+# shellcheck disable=SC2034  # for the lab
+KERNEL_NFS_LEASE_S=15
+FAULTS=(power_cut kernel_panic cable cut_controller cut_share cut_both cut_both cut_both kill_watcher freeze_watcher
+    kill_controller_in_wait reboot_file_server reboot_file_server_in_wait)
+LEASE=20 WATCHDOG=5 WAIT=28
+RECONNECT=8 # seconds from a mended link to a renewal: TCP tries again, ssh logs in, and a new grant is sent
+
+# persist SECONDS: lets a fault last that long, but only until the standby serves.
+persist() { wait_for "$1" lab_served_by "$standby" >/dev/null || :; }
+mend() { lab_reconnect && mended=$EPOCHREALTIME; }
+log_has_new() { tail -n +"$log_line" "$LAB_DIR/controller/batond.log" | grep -- "$1"; }
+isolate_active() { lab_cut "$active" controller && lab_cut "$active" files; }
+await_revocation() { require "the grant is revoked" wait_for 180 log_has_new 'is revoked'; }
+await_standby() { require "$standby takes over" wait_for 300 lab_served_by "$standby"; }
+
+# Each fault hits the active node, and gets a number of seconds from 1 to 36. A takeover ends after about 33.
+power_cut() { lab_power_off "$active" && persist "$1" && lab_power_on "$active"; }
+kernel_panic() { panic "$active" && wait_for 30 lab_is_off "$active" && persist "$1" && lab_power_on "$active"; }
+cable() { lab_cut "$active" && persist "$1" && mend; }
+cut_controller() { lab_cut "$active" controller && persist "$1" && mend; }
+cut_share() { lab_cut "$active" files && persist $(($1 * 4)) && mend; }
+cut_both() { isolate_active && persist "$1" && mend; }
+kill_watcher() { signal_watcher "$active" KILL && wait_for 30 has_rebooted "$active" "$boot"; }
+freeze_watcher() { signal_watcher "$active" STOP && wait_for 30 has_rebooted "$active" "$boot"; }
+reboot_file_server() { lab_power_off files && persist "$1" && lab_boot files; }
+kill_controller_in_wait() {
+    isolate_active && await_revocation && persist $(($1 * WAIT / 37)) || return
+    lab_stop_batond KILL
+    lab_start_batond && await_standby && mend
+}
+reboot_file_server_in_wait() {
+    isolate_active && await_revocation && persist $(($1 * WAIT / 37)) && lab_power_off files && lab_boot files &&
+        await_standby && mend
+}
+
+is_before() { awk -v a="$1" -v b="$2" -v s="$3" 'BEGIN { exit !(a < b + s) }'; } # TIME TIME SECONDS_TO_ADD
+
+# reset_had_a_reason FAULT: the active node may be reset only if its watcher is gone, or nobody renews its lease. The
+# controller refuses to renew it for a node that answers only after a stop has failed there.
+reset_had_a_reason() {
+    local reset
+    has_rebooted "$active" "$boot" || return 0
+    reset=$(awk -v host="$active" -v since="$began" '$1 > since && $2 == "off" && $3 == host { print $1; exit }' \
+        "$LAB_DIR/evidence/events")
+    echo "fault at $began, mended at $mended, reset at $reset"
+    case $1 in
+    power_cut | kernel_panic) ;;
+    *_watcher) is_before "$reset" "$signalled" $WATCHDOG ;;
+    cut_share) log_has_new "on $active: \(fail\|unknown\)" && log_has_new 'is revoked' ;;
+    cable | cut_both | *_in_wait) ! is_before "$reset" "$began" $((LEASE * 3 / 5)) && is_before "$reset" "$mended" $RECONNECT ;;
+    *) false ;;
+    esac
+}
+
+# A lease that has not been renewed since the fault may still end.
+is_over() {
+    is_protected "$(lab_address_owner)" && lab_client_writes &&
+        { has_rebooted "$active" "$boot" || ! is_before "$EPOCHREALTIME" "$began" $LEASE; }
+}
+
+play_round() { # FAULT SECONDS
+    local active standby boot standby_boot began=$EPOCHREALTIME mended=0 signalled=0 log_line outcome=stayed
+    active=$(lab_address_owner) && standby=$(other_server "$active")
+    boot=$(boot_of "$active") standby_boot=$(boot_of "$standby") log_line=$(lab_log | wc -l)
+    "$1" "$2" || lab_broken "can't cause the fault $1"
+    require "all is well after $1" wait_for 400 is_over
+    check "$active was not reset without a reason" reset_had_a_reason "$1"
+    check "$standby was not reset" not has_rebooted "$standby" "$standby_boot"
+    lab_served_by "$active" || outcome=moved
+    ! has_rebooted "$active" "$boot" || outcome+=', booted'
+    echo "$SECONDS s: round $((++played)): $1:$2 on $active: $outcome, outage $(lab_outage "$began") ms"
+}
+
+rounds=("${@:2}") played=0
+if [[ ${2:-} != *:* ]]; then
+    seed=${3:-$RANDOM} rounds=() bag=() RANDOM=$seed
+    echo "to repeat: $0 $1 ${2:-100} $seed"
+    # Each kind comes once before any comes again, and a cut from both is mended at each second before any again.
+    moment=$RANDOM
+    while [ ${#rounds[@]} -lt "${2:-100}" ]; do
+        [ ${#bag[@]} -gt 0 ] || bag=("${FAULTS[@]}")
+        index=$((RANDOM % ${#bag[@]})) seconds=$RANDOM
+        case ${bag[index]} in cable | cut_both) seconds=$((moment += 7)) ;; esac
+        rounds+=("${bag[index]}:$((1 + seconds % 36))") bag=("${bag[@]:0:index}" "${bag[@]:index+1}")
+    done
+fi
+guard_with_watcher
+for round in "${rounds[@]}"; do play_round "${round%:*}" "${round#*:}"; done
+echo "$played rounds, $(wc -l <"$LAB_DIR/evidence/acknowledged") records acknowledged"
