@@ -1,5 +1,5 @@
 --- The start record: the commands and the user of all that may run on a node, the probes that have passed, the
---- requirements that have failed on all nodes, and the leases of self-fencing.
+--- requirements that have failed on all nodes, the leases of self-fencing, and the nodes to switch on again.
 --
 -- The controller keeps it in the journal, and hands it to the next policy after a reload or a restart. Today's
 -- resources are recorded for all nodes before the first start, so that a move has nothing to write. A node whose
@@ -26,6 +26,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@field outages table<string, integer|true>  the same as it is saved: a wall time, or true
 ---@field inherited table<string, number>  `recovery_ends` as the previous policy has left it
 ---@field leases table<string, Lease>  by node
+---@field power table<string, PowerRecord>  by node
 local Record = {}
 Record.__index = Record
 
@@ -106,6 +107,7 @@ function Record:restore(saved)
         self.changed[name] = not self.passed[name]
     end
     for _, node in ipairs(group.nodes) do
+        self.power[node.name] = (saved.power or {})[node.name]
         local lease = (saved.leases or {})[node.name]
         if lease then
             self.leases[node.name], lease.is_armed = lease, lease.is_armed and self.list.self_fence ~= nil
@@ -124,7 +126,7 @@ end
 ---@return StartRecord
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
-        changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {} }, Record)
+        changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode(text))
@@ -141,7 +143,7 @@ function Record:save()
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
-        leases = self.leases }))
+        leases = self.leases, power = self.power }))
 end
 
 --- Wait until the journal has all resources that a start may use. Usually it has had them for a long time.
@@ -182,6 +184,14 @@ function Record:change_lease(lease, fields)
         self.is_durable = false
         self:save()
     end
+end
+
+--- Replace what is known about the power of a node.
+---@param node Node
+---@param power PowerRecord
+function Record:set_power(node, power)
+    self.power[node.name] = power
+    self:save()
 end
 
 --- Is the last result of this probe on the node one of today's probe? Results outlive a reload, and another peer may

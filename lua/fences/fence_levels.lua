@@ -10,6 +10,7 @@ local fence_levels = {}
 ---@field attributes table<string, string>
 ---@field settings table<string, string>  of its <set>s; one for a single node has the key "NODE/NAME"
 ---@field where string
+---@field number integer  its place among the group's fences
 
 ---@class Fence: { [integer]: Action }  its levels, and what it adds to the policy
 ---@field probes? table<string, Probe>
@@ -52,6 +53,40 @@ function fence_levels.read_attributes(element, types)
     return resource.read_attributes(element, types, { kind = "string" })
 end
 
+--- The <set>s that hold for a node. One for a node that the group does not have is an error.
+---@param element FenceElement
+---@param node Node
+---@return table<string, string> all  those for the node replace those for all nodes
+---@return table<string, string> own  only those for the node
+function fence_levels.read_settings(element, node)
+    local all, own, is_node = {}, {}, {}
+    for _, other in ipairs(group.nodes) do
+        is_node[other.name] = true
+    end
+    for key, value in pairs(element.settings) do
+        local node_name, name = key:match "^([^/]*)/(.*)$"
+        if not node_name then
+            all[key] = all[key] or value
+        elseif node_name == node.name then
+            all[name], own[name] = value, value
+        elseif not is_node[node_name] then
+            fence_levels.fail(element, "<set node=%q>: the group has no such node", node_name)
+        end
+    end
+    return all, own
+end
+
+--- Raise an error unless the configuration has this <secret>.
+---@param element FenceElement
+---@param name string
+---@return string name
+function fence_levels.check_secret(element, name)
+    if not pcall(secret, name) then
+        fence_levels.fail(element, 'there is no such secret: add <secret name=%q file="…"/> to <baton>', name)
+    end
+    return name
+end
+
 local function read_element(element, list)
     local found, kind = pcall(require, "fence_" .. element.attributes.kind:gsub("%-", "_"))
     if not found or type(kind) ~= "table" or not kind.from_xml then
@@ -67,8 +102,8 @@ end
 ---@return Fence
 function fence_levels.read(list)
     local all = { probes = {}, warn_only = {}, remediation = {}, checks = {} }
-    for _, element in ipairs(fence_levels.elements()) do
-        local fence = read_element(element, list)
+    for i, element in ipairs(fence_levels.elements()) do
+        local fence = read_element(setmetatable({ number = i }, { __index = element }), list)
         table.move(fence, 1, #fence, #all + 1, all)
         for name, p in pairs(fence.probes or {}) do
             all.probes[name] = p

@@ -78,6 +78,7 @@ local START = FIND .. script_file "windows_service/start.ps1"
 local STOP = script_file "windows_service/stop.ps1"
 local KILL = LEFTOVERS .. script_file "windows_service/kill.ps1"
 local STATUS = LEFTOVERS .. script_file "windows_service/status.ps1"
+local AUTOSTART = FIND .. script_file "windows_service/autostart.ps1"
 local FACTS = FIND .. script_file "windows_service/facts.ps1"
 
 local function check_start_type(node, name)
@@ -102,6 +103,7 @@ function windows.service(options)
         status_is_proof = true,
         start = powershell.request(START, name), stop = powershell.request(STOP, name),
         kill = powershell.request(KILL, name), status = powershell.request(STATUS, name),
+        autostart = powershell.request(AUTOSTART, name),
         checks = { { name = "autostart", title = "the service does not start by itself", timeout = 60,
             run = function(node) return check_start_type(node, name) end } },
     }, options)

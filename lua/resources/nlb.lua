@@ -18,6 +18,7 @@ local STOP = script_file "nlb/stop.ps1"
 local DRAIN = script_file "nlb/drain.ps1"
 local IS_STARTED = STATE .. script_file "nlb/is_started.ps1"
 local STOP_OTHER = NODE .. "$node | Stop-NlbClusterNode | Out-Null"
+local AUTOSTART = NODE .. script_file "nlb/autostart.ps1"
 local FACTS = NODE .. script_file "nlb/facts.ps1"
 local ADDRESSES = script_file "nlb/addresses.ps1"
 
@@ -82,6 +83,7 @@ function nlb.node(options)
         kind = "nlb", name = "NLB node", system = "windows", thing = "address", address = true, stops_first = true,
         status_is_proof = true,
         start = command(START, "address.add"), stop = command(STOP, "address.delete"), status = command(STATUS),
+        autostart = command(AUTOSTART),
         before_stop = drain_s > 0 and function(node)
             if node.state == "Active" then -- A failover does not wait for clients that are served badly.
                 drain(r, node, interface, drain_s)

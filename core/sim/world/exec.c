@@ -348,8 +348,11 @@ static bool ask_of_other(
         return false;
     }
     event->code = 1;
-    if (strcmp(what, "power") == 0) {
+    if (strcmp(what, "power") == 0 && sim->fence == SIM_FENCE_FAILS) {
+        event->end = END_FAILS;
+    } else if (strcmp(what, "power") == 0) {
         *yes = sim->node[node].on == (strcmp(verb, "off") != 0);
+        event->code = 3;
     } else if (reaches(sim, event, node)) {
         *yes = is_up(sim, node, what);
         event->code = 3; /* as that node itself would say it */

@@ -398,7 +398,8 @@ static void work(struct sim *sim, struct event *event)
             sim_response_at_deadline(sim, event, END_LATE);
             return;
         }
-        if (event->end == END_NO && event->node == GROUP_NOBODY && event->kind != EVENT_PROBE) {
+        if (event->end == END_NO && event->node == GROUP_NOBODY && event->kind != EVENT_PROBE &&
+            event->code != 3) { /* With exit code 3 a power switch has answered. */
             sim_response_at_deadline(sim, event, END_NO);
             return;
         }
