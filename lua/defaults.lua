@@ -427,7 +427,13 @@ local function add_fences(list, spec)
         spec.checks = table.move(fences.checks, 1, #fences.checks, #(spec.checks or {}) + 1, spec.checks or {})
         merge(list.probes, fences.probes)
     end
-    list.has_fence = next(spec.fence or {}) ~= nil
+    for _, level in ipairs(spec.fence or {}) do
+        if type(level) == "table" and level.clients_only then
+            fence_levels.require_stopped(level, list)
+        else
+            list.has_fence = true
+        end
+    end
     for i, level in ipairs(list.self_fence and spec.fence or {}) do
         spec.self_fence = level == list.self_fence.level and i or spec.self_fence
     end

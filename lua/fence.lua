@@ -281,11 +281,10 @@ end
 
 ---@class NlbFence
 ---@field interface string   of the cluster on the nodes, such as "WAN"
----@field services? Resource[] that must be seen stopped first: they would keep running without clients
 ---@field deadline? number   seconds (20)
 
 --- From each other node in turn, stop the node's part of the Windows NLB cluster. It takes the clients
---- away, and the service there keeps running: alone it is not enough for a service that writes to a share.
+--- away, and the service there keeps running: as a level of its own it counts only if that is seen stopped.
 ---@param spec NlbFence
 ---@return Action
 function fence.nlb(spec)
@@ -306,36 +305,19 @@ function fence.nlb(spec)
         return nil, #complaints > 0 and table.concat(complaints, "; ") or "there is no other node to do it"
     end
 
-    local function all_stopped(node)
-        for _, part in ipairs(spec.services or {}) do
-            local runs, detail = resource.runs(part, node)
-            if runs ~= false then
-                return false, ("%s: it would keep running there without clients"):format(detail)
-            end
-        end
-        return true
-    end
-
     return action {
         name = "fence: stop its NLB node",
         effect = "address.delete",
+        clients_only = true,
         deadline = deadline,
         look = function(node)
             local started, why, other = first(node, nlb.look_from)
             if started == nil then
                 return nil, why
             end
-            if not started then
-                local so, still = all_stopped(node)
-                return so, so and ("%s, as %s says"):format(why, other.name) or still
-            end
-            return false, ("%s, as %s says"):format(why, other.name)
+            return not started, ("%s, as %s says"):format(why, other.name)
         end,
         run = function(node)
-            local so, still = all_stopped(node)
-            if not so then
-                return false, still
-            end
             local done, why = first(node, function(...)
                 local stopped, complaint = nlb.stop_from(...)
                 return stopped or nil, complaint

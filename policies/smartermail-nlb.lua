@@ -94,7 +94,7 @@ end
 
 -- If only the NLB node did not stop, another server stops it. An unreachable service keeps running without clients
 -- and writes to the share, so it must be cut off from the share, too. Otherwise the fence hook switches the power off.
-local levels = { fence.nlb { interface = set.interface, deadline = set.nlb_deadline, services = { mail } } }
+local levels = { fence.nlb { interface = set.interface, deadline = set.nlb_deadline } }
 if share then
     levels[2] = fence.all("fence: no clients and no share",
         { fence.nlb { interface = set.interface, deadline = set.nlb_deadline }, fence.share(share) })

@@ -28,17 +28,32 @@ static int count_hooks(const char *hooks_directory, const char *event)
     return count;
 }
 
-/* Does the policy fence by hooks alone, and none can be run? */
-static bool lacks_fence(const char *hooks_directory, const struct group_rules *rules)
+static bool is_hook(const struct group_action_rules *level)
 {
-    int i;
+    return strcmp(level->name, "hook fence") == 0;
+}
 
-    for (i = 0; i < rules->n_fences; i++) {
-        if (strcmp(rules->fence[i].name, "hook fence") != 0) {
-            return false;
+/* The first level that can end the writes of a silent server; -1 if there is none. */
+static int find_fence(const char *hooks_directory, const struct group_rules *rules)
+{
+    for (int i = 0; i < rules->n_fences; i++) {
+        if (!rules->fence[i].clients_only &&
+            (!is_hook(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0)) {
+            return i;
         }
     }
-    return rules->n_fences > 0 && count_hooks(hooks_directory, "fence") == 0;
+    return -1;
+}
+
+/* Is the hook the only such level, and has it no program? */
+static bool lacks_fence(const char *hooks_directory, const struct group_rules *rules)
+{
+    for (int i = 0; i < rules->n_fences; i++) {
+        if (is_hook(&rules->fence[i])) {
+            return find_fence(hooks_directory, rules) < 0;
+        }
+    }
+    return false;
 }
 
 bool readiness_facts_hook_is_simulated(
@@ -104,6 +119,7 @@ void readiness_facts_fence(
 {
     const char *hooks_directory = config->hooks_directory;
     const struct group_rules *rules = &policy_table(policy)->rules;
+    int level = find_fence(hooks_directory, rules);
 
     word->outcome = GROUP_OK;
     if (config->peers != NULL) {
@@ -129,9 +145,20 @@ void readiness_facts_fence(
             hooks_directory);
         return;
     }
+    if (level < 0) {
+        word->outcome = GROUP_FAIL;
+        snprintf(
+            word->detail, sizeof word->detail,
+            "nothing moves: \"%s\" only takes the clients away, and a silent server may still "
+            "write",
+            rules->fence[0].name);
+        snprintf(
+            word->advice, sizeof word->advice, "add a <fence> to the group; see baton-fencing(7)");
+        return;
+    }
     snprintf(
         word->detail, sizeof word->detail, "fence, then the service moves: %s%s",
-        rules->n_fences > 0 ? rules->fence[0].name : "", rules->n_fences > 1 ? ", …" : "");
+        rules->fence[level].name, level + 1 < rules->n_fences ? ", …" : "");
 }
 
 /* ---- Was it explored? ---------------------------------------------------------------------- */

@@ -97,6 +97,37 @@ local function read_element(element, list)
     return kind.from_xml(element, list)
 end
 
+-- Returns why the node may still write, or nil.
+local function find_writer(list, node)
+    for _, r in ipairs(list:resources_on(node, true)) do
+        if r.exclusive and not r.address then
+            if node.serving == nil then
+                return "the server does not answer, and may still write"
+            end
+            local runs, detail = resource.runs(r, node)
+            if runs ~= false then
+                return detail .. ": it would keep running there without clients"
+            end
+        end
+    end
+end
+
+--- Let a level that is `clients_only` succeed only while all that could write is seen stopped.
+---@param level Action
+---@param list ResourceList
+function fence_levels.require_stopped(level, list)
+    for _, key in ipairs { "run", "look" } do
+        local call = level[key]
+        level[key] = call and function(node)
+            local why = find_writer(list, node)
+            if why then
+                return false, why
+            end
+            return call(node)
+        end
+    end
+end
+
 --- Make the configured fences, as one.
 ---@param list ResourceList  with its `settings`, and without probes yet
 ---@return Fence

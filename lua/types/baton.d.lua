@@ -343,6 +343,8 @@ function probe.alert(spec) end
 ---@field deadline? number    seconds for one attempt (10)
 ---@field attempts? integer   (1)
 ---@field retry? number       seconds between attempts (1)
+---@field clients_only? boolean  a fence level that ends no writes. It counts only while the node's services are
+---                           seen stopped, so never for a silent node
 
 ---@param spec ActionSpec
 ---@return Action

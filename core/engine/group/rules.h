@@ -58,6 +58,7 @@ struct group_action_rules {
     int64_t deadline_ms; /* for one attempt */
     int64_t retry_ms;    /* pause between attempts */
     int attempts;        /* at least 1 */
+    bool clients_only;   /* a fence level that can't end the writes of a silent node */
 };
 
 struct group_remedy_rules {

@@ -41,7 +41,8 @@ static void read_action(
     struct host_action *action)
 {
     static const char *const keys[] = {
-        "name", "run", "look", "effect", "deadline", "attempts", "retry", "status", NULL,
+        "name",     "run",   "look",   "effect",       "deadline",
+        "attempts", "retry", "status", "clients_only", NULL,
     };
     bool has_run, has_look;
     int type;
@@ -51,6 +52,9 @@ static void read_action(
     rules->deadline_ms = table_ms(L, index, "deadline", 10, 0.01);
     rules->attempts = table_int(L, index, "attempts", 1, 1, 1000);
     rules->retry_ms = table_ms(L, index, "retry", 1, 0);
+    lua_getfield(L, index, "clients_only");
+    rules->clients_only = lua_toboolean(L, -1);
+    lua_pop(L, 1);
     action->place = table_place(L, index);
     has_run = has_function(L, index, "run");
     has_look = has_function(L, index, "look");

@@ -1,6 +1,8 @@
 /* Could a node serve while the faults last? If so, "never none" requires that one does. */
 #include "internal.h"
 
+#include <string.h>
+
 #define SLOW_MS 2000 /* there and back: who answers so late can't be worked with */
 
 bool liveness_fits_timeouts(const struct player *player, int64_t ms)
@@ -66,9 +68,13 @@ static bool is_spared(const struct sim_node *node, enum group_answer verdict)
 /* Self-fencing needs a watcher that the controller has seen armed. */
 static bool has_fence(const struct sim *sim, const struct group_rules *rules, int node)
 {
-    return sim->fence == SIM_FENCE_WORKS &&
-           (sim->node[node].watcher.was_seen ||
-            (rules->n_fences > (rules->self_fence > 0) && !sim->no_fence_hook));
+    bool found = sim->node[node].watcher.was_seen;
+
+    for (int i = 0; i < rules->n_fences; i++) {
+        found = found || (i + 1 != rules->self_fence && !rules->fence[i].clients_only &&
+                          !(sim->no_fence_hook && strcmp(rules->fence[i].name, "hook fence") == 0));
+    }
+    return found && sim->fence == SIM_FENCE_WORKS;
 }
 
 /* Can it be known that this one does not serve? Among peers its lease tells, unless it keeps that

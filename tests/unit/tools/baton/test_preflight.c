@@ -252,6 +252,25 @@ TEST(a_fence_without_a_program)
         "fence, then the service moves: hook fence\n");
 }
 
+TEST(a_level_that_ends_no_writes_is_no_fence)
+{
+    const char *level = "<set name=\"clients_only\" value=\"true\"/>";
+
+    configure(level);
+    cli_run(cli_here("preflight mail"));
+    cli_says(
+        " NO                        it is decided what happens to a server that is out of reach\n"
+        "                           nothing moves: \"no clients\" only takes the clients away");
+    configure_group(level, "<fence kind=\"hook\"/>");
+    cli_run(cli_here("preflight mail"));
+    cli_says("fence: but no program can be run in ");
+    ck_assert_int_eq(mkdir(cli_path("hooks/fence.d"), 0700), 0);
+    cli_put("hooks/fence.d/10-off", "");
+    chmod(cli_path("hooks/fence.d/10-off"), 0755);
+    cli_run(cli_here("preflight mail"));
+    cli_says("fence, then the service moves: hook fence\n");
+}
+
 TEST(a_drill_of_long_ago)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
