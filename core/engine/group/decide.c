@@ -180,7 +180,9 @@ static void begin_move(
 
         FORMAT_TEXT(
             why, "%s does not serve: %s", owner->name,
-            owner->shutting_down ? "it is shutting down" : owner->serving_why);
+            owner->shutting_down        ? "it is shutting down"
+            : facts_silent(g, g->owner) ? "it does not answer pings"
+                                        : owner->serving_why);
         if (owner->failing_ms != 0 && !owner->proven && !g->shadow) {
             node_start_failed(g, g->owner); /* The service has died soon after its start. */
         }
