@@ -79,7 +79,7 @@ exec 3>"$state/feed"
 read_clock
 since=$now
 echo "$now" >"$state/controller" && echo "$now" >"$state/share" && write_state grant "$3" || exit
-renew_on_share 3>&- &
+renewal=none
 while [ -e "$state/grant" ]; do
     read_lease
     if [ $left -le 0 ]; then
@@ -89,6 +89,10 @@ while [ -e "$state/grant" ]; do
         exit 1
     fi
     echo $((since + lease)) >&3
+    if [ ! -e "/proc/$renewal" ]; then # A shell ends when it can't fork.
+        renew_on_share 3>&- &
+        renewal=$!
+    fi
     pause $((left < tick ? left : tick))
 done
-kill -s KILL $! 2>/dev/null || : # The renewal may hang on the share.
+kill -s KILL "$renewal" 2>/dev/null || : # The renewal may hang on the share.

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/common"
 lab_enter kernel "$@"
 # shellcheck disable=SC2034  # for the lab
-KERNEL_NFS_LEASE_S=15
+KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=400 LAB_LOGIN=root # The other tests use sudo, which takes a guest a second.
 FAULTS=(power_cut kernel_panic cable cut_controller cut_share cut_both cut_both cut_both kill_watcher freeze_watcher
     kill_controller_in_wait reboot_file_server reboot_file_server_in_wait)
 LEASE=20 WATCHDOG=5 WAIT=28
@@ -34,7 +34,7 @@ freeze_watcher() { signal_watcher "$active" STOP && wait_for 30 has_rebooted "$a
 reboot_file_server() { lab_power_off files && persist "$1" && lab_boot files; }
 kill_controller_in_wait() {
     isolate_active && await_revocation && persist $(($1 * WAIT / 37)) || return
-    lab_stop_batond KILL
+    lab_stop_batond KILL 2>/dev/null
     lab_start_batond && await_standby && mend
 }
 reboot_file_server_in_wait() {
