@@ -57,6 +57,7 @@ resource.status_timeout = 5
 ---@field check? string         a line for /bin/sh that exits with 0 if the resource does its work: one more probe
 ---@field checks? table[]       for preflight: what `check` takes. Of those with the same name the first counts
 ---@field unit? string          the systemd unit that could start it at boot, for preflight
+---@field interface? string     of an NLB node, so that another node can stop it
 ---@field autostart? { command: string[] }  if it has no `unit`: exits with 3 if it starts at boot, and else with 0
 
 ---@class Resource: ResourceSpec  its commands are tables of the second or third form with an `effect`, or functions
@@ -70,7 +71,7 @@ local KEYS = {
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
     probe = "table", probes = "table", check = "string", checks = "table", unit = "string", start_grace = "number",
     status_is_proof = "boolean",
-    disk = "boolean", autostart = "table",
+    disk = "boolean", autostart = "table", interface = "string",
 }
 
 -- The fields that every kind accepts from its user.

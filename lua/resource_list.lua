@@ -420,6 +420,7 @@ function List:status(node, periodic)
     end
     local runs, detail, share = self:summarize(statuses, listener)
     local seen = self.seen[node]
+    seen.boot = statuses.boot or seen.boot
     if self.self_fence and shows_watcher then
         self.self_fence:observe(node, began, grant, runs ~= false)
     elseif not self.self_fence and self:start_record().leases[node.name] then -- An edit has removed it.
@@ -607,6 +608,8 @@ function List:start(i, node, timeout)
     self:await_findings(node)
     self.seen[node].prepared_boot = nil -- A soft reboot ends the unit of shutdown.lua, but not the boot.
     self.seen[node].added[i] = nil
+    self.seen[node].start_expires = self[i].address and now() + (timeout or resource.DEFAULT_TIMEOUT)
+        or self.seen[node].start_expires
     if record.old[node] then
         return self:finish(node, i, "running", record.old[node]:start(i, timeout, is_ready))
     end

@@ -27,6 +27,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@field inherited table<string, number>  `recovery_ends` as the previous policy has left it
 ---@field leases table<string, Lease>  by node
 ---@field power table<string, PowerRecord>  by node
+---@field share_boots table<string, string>  by node, the last boot in which the file server let it in
 local Record = {}
 Record.__index = Record
 
@@ -108,6 +109,7 @@ function Record:restore(saved)
     end
     for _, node in ipairs(group.nodes) do
         self.power[node.name] = (saved.power or {})[node.name]
+        self.share_boots[node.name] = (saved.share_boots or {})[node.name]
         local lease = (saved.leases or {})[node.name]
         if lease then
             self.leases[node.name], lease.is_armed = lease, lease.is_armed and self.list.self_fence ~= nil
@@ -126,7 +128,8 @@ end
 ---@return StartRecord
 function start_record.open(list, host)
     local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
-        changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {} }, Record)
+        changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
+        share_boots = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode(text))
@@ -143,7 +146,7 @@ function Record:save()
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
-        leases = self.leases, power = self.power }))
+        leases = self.leases, power = self.power, share_boots = self.share_boots }))
 end
 
 --- Wait until the journal has all resources that a start may use. Usually it has had them for a long time.
@@ -192,6 +195,16 @@ end
 function Record:set_power(node, power)
     self.power[node.name] = power
     self:save()
+end
+
+--- Remember the boot in which a node may have written to the share.
+---@param node Node
+---@param boot? string  nil: it is not known, and the last one stays
+function Record:set_share_boot(node, boot)
+    if boot and boot ~= self.share_boots[node.name] then
+        self.share_boots[node.name] = boot
+        self:save()
+    end
 end
 
 --- Is the last result of this probe on the node one of today's probe? Results outlive a reload, and another peer may

@@ -43,12 +43,6 @@ local set = smartermail.read_settings {
     look_deadline    = settings.number(10, 0.1),
     share_every      = settings.number(30, 0), -- 0: not probed, if Baton has no login at the share
     settle           = settings.number(15, 0),
-
-    -- The file server cuts a silent server off; see baton-smartermail(7).
-    fence_share      = settings.optional "string", -- the file server, as ssh calls it: "root@nas01"
-    fence_system     = settings.choice { "linux", "windows" }, -- of the file server
-    fence_ssh_config = settings.optional "string", -- file that names the key and the known hosts
-    fence_addresses  = settings.optional "string", -- all of each server: "server01=10.9.0.1 fe80::1, server02=…"
 }
 
 -- What runs. ------------------------------------------------------------------------------------
@@ -86,24 +80,8 @@ if set.restarts > 0 then
     repairs[1] = remediation.restart { attempts = set.restarts, within = set.restarts_within }
 end
 
-local share = set.fence_share and { server = set.fence_share, windows = set.fence_system == "windows",
-    ssh_config = set.fence_ssh_config, addresses = {}, deadline = set.nlb_deadline }
-for name, addresses in (share and set.fence_addresses or ""):gmatch "([^%s,=]+)%s*=([^,]*)" do
-    share.addresses[name] = addresses
-end
-
--- If only the NLB node did not stop, another server stops it. An unreachable service keeps running without clients
--- and writes to the share, so it must be cut off from the share, too. Otherwise the fence hook switches the power off.
+-- If only the NLB node did not stop, another server stops it. The group's <fence>s follow.
 local levels = { fence.nlb { interface = set.interface, deadline = set.nlb_deadline } }
-if share then
-    levels[2] = fence.all("fence: no clients and no share",
-        { fence.nlb { interface = set.interface, deadline = set.nlb_deadline }, fence.share(share) })
-    -- Nobody can stop the NLB node of a dead server, and it has no clients to take away.
-    levels[3] = fence.all("fence: silent and no share", { fence.if_silent(ports), fence.share(share) })
-    probes.share_access = fence.share_probe(share, 6 * set.every)
-    table.insert(repairs, 1, fence.give_share_back(share, "share_access", mail))
-end
-
 
 -- Preflight, `baton cluster`, and the set-up onto the share. ------------------------------------
 
@@ -116,7 +94,6 @@ local installation = {
     copy_deadline = set.copy_deadline,
 }
 local checks = smartermail_checks.checks(installation)
-checks[#checks + 1] = share and fence.share_check(share)
 local steps = migrating and require("smartermail_setup").steps(installation) or {}
 
 return policy {
@@ -125,7 +102,7 @@ return policy {
     probes      = probes,
     warn_only   = { "spool", "licence" },
     remediation = repairs,
-    fence       = (share or fence_levels.elements()[1]) and levels or nil,
+    fence       = fence_levels.elements()[1] and levels or nil,
 
     checks      = checks,
     cluster     = smartermail_checks.columns(installation),

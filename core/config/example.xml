@@ -25,6 +25,13 @@
     <!-- The floating address that clients use, and the interface that it is put on. -->
     <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <share path="/srv/mail"/>
+    <!-- Without a fence, a person must confirm that a silent server is off. Each is one level; see
+         baton-fencing(7).
+         <fence kind="ipmi" user="baton" secret="bmc">
+           <set node="server01" name="address" value="10.9.1.1"/>
+           <set node="server02" name="address" value="10.9.1.2"/>
+         </fence>
+         <fence kind="self"/> -->
     <!-- Baton asks these to see whether it is cut off itself. One answer is enough. -->
     <gateway address="10.9.0.254"/>
     <witness address="10.9.0.253" port="53"/>

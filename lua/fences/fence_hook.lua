@@ -1,14 +1,31 @@
 --- <fence kind="hook"/>: the administrator's programs in hooks/fence.d. See baton-hooks(7).
 
 local fence_levels = require "fence_levels"
+local power_switch = require "power_switch"
 
 local fence_hook = {}
+
+-- The programs in fence-status.d exit with 0 if the node is off. Any other code may mean on, or an error.
+local function make_check(element, level)
+    return check { name = "fence-" .. element.number, title = "the fence hook does not take it for off",
+        advice = "correct the programs in fence-status.d; see baton-hooks(7)",
+        run = function(node)
+            local result = level.status(node)
+            if result.ok and power_switch.answers(node) then
+                return false, "fence-status reports the server off, but it answers"
+            elseif result.unknown and not (result.detail:find "no hook") then
+                return false, "can't get the status: " .. result.detail
+            end
+            return true, result.ok and "it is off" or result.detail
+        end }
+end
 
 ---@param element FenceElement
 ---@return Fence
 function fence_hook.from_xml(element)
     fence_levels.read_attributes(element, {})
-    return { hook "fence" }
+    local level = hook "fence"
+    return { level, checks = { make_check(element, level) } }
 end
 
 return fence_hook

@@ -120,7 +120,14 @@ function PowerOn:maintain(node)
             self:attempt(node, self.switches[record.switch])
         end
     end
-    return not state.failure, state.failure or self:record_of(node).switch and "to be switched on" or "nothing to do"
+    record = self:record_of(node)
+    if state.failure or record.switch then
+        return not state.failure, state.failure or "to be switched on"
+    elseif record.autostart == nil then
+        return true, "it is not known yet what starts at boot"
+    end
+    return true, record.autostart and record.autostart .. " starts at boot, so a fence leaves the node off"
+        or "nothing starts at boot"
 end
 
 --- Let the switch's fences be followed by a power-on. All switches of a group share one PowerOn.

@@ -79,6 +79,9 @@ end
 
 local function make_level(switch, restorer)
     local function run(node)
+        if node.transport == "local" then
+            return false, "the controller would switch its own machine off, and nobody would start the service"
+        end
         local ends = now() + switch.timeout
         local was_on = call(switch, "is_on", node, switch.timeout / 3)
         if was_on == false then
@@ -103,7 +106,10 @@ local function make_level(switch, restorer)
         status = is_off }
 end
 
-local function answers(node)
+--- Does the machine answer a ping or a login? Then it is not off. Waits.
+---@param node Node
+---@return boolean
+function power_switch.answers(node)
     return ping { host = node.address }.ok or not cross_platform.run(node, LOGIN_TIMEOUT, "exit 0", "exit 0").unknown
 end
 
@@ -115,7 +121,7 @@ local function make_check(element, switch)
             local is_on, detail = call(switch, "is_on", node, switch.timeout / 3)
             if is_on == nil then
                 return false, "can't get the power status: " .. detail
-            elseif not is_on and answers(node) then
+            elseif not is_on and power_switch.answers(node) then
                 return false, "the fence reports the power off, but the server answers: it switches another machine"
             end
             return true, detail

@@ -83,7 +83,7 @@ function nlb.node(options)
         kind = "nlb", name = "NLB node", system = "windows", thing = "address", address = true, stops_first = true,
         status_is_proof = true,
         start = command(START, "address.add"), stop = command(STOP, "address.delete"), status = command(STATUS),
-        autostart = command(AUTOSTART),
+        autostart = command(AUTOSTART), interface = interface,
         before_stop = drain_s > 0 and function(node)
             if node.state == "Active" then -- A failover does not wait for clients that are served badly.
                 drain(r, node, interface, drain_s)

@@ -5,49 +5,6 @@ local minihost = require "minihost"
 local equal, says, refuses, test = minihost.equal, minihost.says, minihost.refuses, minihost.test
 local observed = minihost.observed
 
-local function ipmi(answers, spec)
-    local host = minihost.new { answer = function(request)
-        return answers[request.command[#request.command]]
-    end }
-    local node = host.node("server01", { holds = true })
-    spec = spec or { address = { server01 = "10.1.0.1" }, user = "baton", password_file = "/etc/baton/ipmi" }
-    return host, host.require "fence".ipmi(spec), node
-end
-
-test("ipmi: off when the management controller says so", function()
-    local host, level, node = ipmi { status = { out = "Chassis Power is off\n" } }
-    equal({ level.look(node) }, { true, "Chassis Power is off" })
-    equal(table.concat(host.requests[1].command, " "),
-        "ipmitool -I lanplus -N 2 -R 1 -H 10.1.0.1 -p 623 -U baton -f /etc/baton/ipmi chassis power status")
-    equal(host.requests[1].asks, "server01.power.off")
-end)
-
-test("ipmi: on is not off, and no answer is neither", function()
-    local _, level, node = ipmi { status = { out = "Chassis Power is on\n" } }
-    equal({ level.look(node) }, { false, "Chassis Power is on" })
-    _, level, node = ipmi { status = { code = 1, err = "Error: Unable to establish IPMI v2 / RMCP+ session\n" } }
-    equal({ level.look(node) }, { nil, "can't ask: Error: Unable to establish IPMI v2 / RMCP+ session" })
-end)
-
-test("ipmi: switches off, and says so when it can't", function()
-    local host, level, node = ipmi { off = {} }
-    equal((level.run(node)), true)
-    equal(host.requests[1].effect, "server01.power.off")
-    equal(host.requests[1].node, nil, "asked from")
-end)
-
-test("ipmi: says what the management controller has against it", function()
-    local _, level, node = ipmi { off = { code = 1, err = "Set Chassis Power Control to Down/Off failed\n" } }
-    local done, why = level.run(node)
-    equal(done, false)
-    says(why, "failed")
-end)
-
-test("ipmi: a node that has no management controller is named", function()
-    local host, level = ipmi {}
-    refuses(function() level.run(host.node "server02") end, "no IPMI address for server02")
-end)
-
 local function by_http(answer, spec)
     local host = minihost.new { answer = answer }
     return host, host.require "fence".http(spec), host.node("server01", { holds = true })
@@ -85,56 +42,101 @@ local function stub_resource(host, runs)
         status = status }
 end
 
-test("share: only a Windows server that is seen stopped gets it back", function()
+-- The fence of a <fence> element, for these resources. `list.seen` and the start record are those of a first start.
+local function configured(host, attributes, resources, settings)
+    local record = { share_boots = {}, set_share_boot = function() end }
+    resources.settings, resources.seen = { every = 2 }, setmetatable({}, { __index = function() return {} end })
+    resources.start_record, resources.resources_on = function() return record end, function(list) return list end
+    return host.require("fence_" .. attributes.kind).from_xml(
+        { tag = "fence", attributes = attributes, settings = settings or {}, where = "baton.xml:9" }, resources)
+end
+
+local SHARE = { kind = "share", server = "nas01" }
+
+test("share: a Windows server gets it back only when it is seen stopped", function()
     local host, runs = minihost.new {}, nil
-    local back = host.require "fence".give_share_back({ server = "nas01" }, "access",
-        stub_resource(host, function() return runs end))
-    local function node(transport, serving, access)
-        return { name = "server01", address = "10.9.0.1", transport = transport, serving = serving,
-            access = observed(access) }
+    local node = host.node("server01", { address = "10.9.0.1", transport = "winrm" })
+    local back = configured(host, SHARE, { stub_resource(host, function() return runs end) }).remediation[1]
+    local function due(serving, access)
+        return (back.when { name = "server01", transport = "winrm", serving = serving,
+            share_access = observed(access) })
     end
-    equal((back.when(node("winrm", nil, "failed"))), false)
-    equal((back.when(node("winrm", true, "failed"))), false)
-    equal((back.when(node("winrm", false, "ok"))), false)
-    equal((back.when(node("ssh", false, "failed"))), false)
-    local stopped = node("winrm", false, "failed")
-    equal((back.when(stopped)), true)
-    equal((back.run.run(stopped)), false)
+    equal({ due(nil, "failed"), due(true, "failed"), due(false, "ok"), due(false, "failed") },
+        { false, false, false, true })
+    equal((back.run.run(node)), false)
     equal(#host.requests, 0)
     runs = false
-    equal((back.run.run(stopped)), true)
+    equal((back.run.run(node)), true)
 end)
 
-test("share: without an address there is nobody to keep out", function()
-    local host = minihost.new {}
-    local level = host.require "fence".share { server = "nas01", addresses = { server01 = "10.9.0.1; reboot" } }
-    refuses(function() level.run(host.node "server01") end, "is not an IP address, so the file server can't block it")
+test("share: a Linux server that has it mounted does not get it back", function()
+    local host = minihost.new { group = { share = "/srv/mail" }, answer = function() return { code = 3 } end }
+    local node = host.node("server01", { address = "10.9.0.1" })
+    equal({ configured(host, SHARE, {}).remediation[1].run.run(node) },
+        { false, "the share is still mounted: reset the node" })
+    equal(#host.requests, 1)
+end)
+
+test("share: what it could not fence is refused", function()
+    local host = minihost.new { group = { share = "/srv/mail" } }
+    host.node("server01", { address = "10.9.0.1" })
+    refuses(function() configured(host, SHARE, {}, { ["server01/addresses"] = "10.9.0.1; reboot" }) end,
+        "can block only IP addresses, not 10.9.0.1;")
+    refuses(function() configured(host, SHARE, { { name = "srv-db.mount", disk = true } }) end,
+        "would not end the writes to srv-db.mount")
 end)
 
 test("share: preflight finds an address that the fence would miss", function()
     local host = minihost.new { answer = function() return { out = "fe80::1%12\r\n::1\r\n10.9.0.1\r\n" } end }
     local node = host.node("server01", { address = "10.9.0.1", transport = "winrm" })
-    local share_check = host.require "fence".share_check
-    equal({ share_check { server = "nas01" }.run(node) }, { false, "the fence does not cover fe80::1" })
-    equal({ share_check { server = "nas01", addresses = { server01 = "10.9.0.1 FE80::1" } }.run(node) }, { true })
+    equal({ configured(host, SHARE, {}).checks[1].run(node) }, { false, "the fence does not cover fe80::1" })
+    equal({ configured(host, SHARE, {}, { ["server01/addresses"] = "10.9.0.1 FE80::1" }).checks[1].run(node) },
+        { true })
 end)
 
-test("if_silent: an answer is no silence, nor is a question that could not be asked", function()
-    local function silent(answer)
-        local host = minihost.new { group = { floating = "10.9.0.100/24" }, answer = function() return answer end }
-        return (host.require "fence".if_silent { 25 }.run())
+test("share: preflight finds a Linux mount that the fence would miss", function()
+    local function preflight(route)
+        local host = minihost.new { group = { share = "/srv/mail" }, answer = function(request)
+            return { out = request.node and route or "2: eth0    inet 10.9.0.9/24 scope global eth0" }
+        end }
+        local node = host.node("server01", { address = "10.9.0.1" })
+        return { configured(host, SHARE, {}).checks[1].run(node) }
     end
-    equal({ silent { code = 1 }, silent {}, silent { unknown = true } }, { true, false, false })
+    equal(preflight "10.9.0.9 10.9.0.1", { true, "it would block 10.9.0.1" })
+    equal(preflight "10.9.0.9 10.8.0.1",
+        { false, "the fence does not cover 10.8.0.1, from which the share is mounted" })
+    equal(preflight "10.9.0.8 10.9.0.1", { false, "the share is mounted from 10.9.0.8, which is no address of nas01" })
 end)
 
-test("all: each fence must work, and its look must see that", function()
+test("share: a Windows server is cut off only if none of the addresses answers, and they could be asked", function()
+    local function fenced(answer)
+        local host = minihost.new { group = { floating = "10.9.0.100/24 fd00::100/64" },
+            answer = function(request) return request.host and answer(request.host) end }
+        local node = host.node("server01", { address = "10.9.0.1", transport = "winrm" })
+        return (configured(host, SHARE, { { port = 25 } })[1].run(node))
+    end
+    equal(fenced(function() return { code = 1 } end), true)
+    equal(fenced(function(ip) return { code = ip == "fd00::100" and 0 or 1 } end), false)
+    equal(fenced(function() return { unknown = true } end), false)
+end)
+
+test("arp: it is refused with any other resource", function()
     local host = minihost.new {}
-    local function yes() return true end
-    local function no() return false end
-    local all, node = host.require "fence".all, host.node "server01"
-    equal((all("both", { { run = yes, look = yes }, { run = yes } }).run(node)), true)
-    equal((all("both", { { run = yes, look = yes }, { run = no } }).run(node)), false)
-    equal((all("both", { { run = yes, look = no }, { run = yes } }).run(node)), false)
+    host.node "server01"
+    refuses(function() configured(host, { kind = "arp" }, { { kind = "address" }, { kind = "unit", name = "a" } }) end,
+        "only for a group of addresses, and would not stop a")
+end)
+
+test("arp: a request that has not listened for its second is no silence", function()
+    local function fenced(latency)
+        local host = minihost.new { answer = function() return { latency = latency } end }
+        local node = host.node "server01"
+        host.node("server02", { serving = false })
+        local list = { { kind = "address", status = { address = "10.9.0.100/24" } }, loaded_at = 0 }
+        return configured(host, { kind = "arp" }, list)[1].run(node), #host.requests
+    end
+    equal({ fenced(1.01) }, { true, 3 })
+    equal({ fenced(0.01) }, { false, 1 })
 end)
 
 test("nlb: the other nodes do it, one after another", function()

@@ -86,12 +86,6 @@ test("several addresses: the ports are bound to each, and the cluster has each",
     equal({ nlb.has_addresses(node, "WAN") }, { false, "the cluster lacks fd00::100" })
 end)
 
-test("several addresses: a server that answers at the last one is not silent", function()
-    local host = minihost.new { group = { floating = "10.9.0.100/24 fd00::100/64" },
-        answer = function(request) return { code = request.host == "fd00::100" and 0 or 1 } end }
-    equal({ host.require "fence".if_silent({ 25 }).run() }, { false, "fd00::100 still answers" })
-end)
-
 -- ---- The API -----------------------------------------------------------------------------------
 
 local api = { api_url = "https://mail.example.org/", api_user = 'ad"min', api_secret = "admin", api_every = 30,

@@ -150,6 +150,16 @@ static void on_conflict_event(evutil_socket_t fd, short what, void *arg)
     }
 }
 
+static bool has_carrier(const struct conflict *conflict, const char *interface)
+{
+    for (const struct ifaddrs *link = conflict->links; link != NULL; link = link->ifa_next) {
+        if (strcmp(link->ifa_name, interface) == 0) {
+            return (link->ifa_flags & IFF_RUNNING) != 0;
+        }
+    }
+    return true; /* An alias has no entry of its own. */
+}
+
 static bool start_local(
     struct conflict *conflict, const char *interface, char *why, size_t why_size)
 {
@@ -161,6 +171,10 @@ static bool start_local(
     }
     if (link == NULL) {
         snprintf(why, why_size, "this host has no Ethernet interface %.100s", interface);
+        return false;
+    }
+    if (!has_carrier(conflict, interface)) {
+        snprintf(why, why_size, "can't ask the neighbours on %s: it has no carrier", interface);
         return false;
     }
     if (!(conflict->family == AF_INET ? send_arp_probe : send_solicitation)(conflict, link)) {

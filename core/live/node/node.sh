@@ -394,7 +394,11 @@ delete_address() {
 # Sets $output to the MAC address of another machine that answers for $address. The exit codes of
 # arping differ, so none is interpreted. The node's own interfaces may answer too.
 check_unique() {
-    if replies=$(perl -e "$neighbours" probe "$interface" "$address" 2>/dev/null); then
+    link=/sys/class/net/${interface%%:*}
+    if [ -e "$link" ] && ! { read -r carrier <"$link/carrier" && [ "$carrier" = 1 ]; } 2>/dev/null; then
+        echo "can't ask the neighbours on $interface: it has no carrier" >&2
+        return 1
+    elif replies=$(perl -e "$neighbours" probe "$interface" "$address" 2>/dev/null); then
         :
     elif [ "$family" = 6 ] && command -v ndisc6 >/dev/null; then
         replies=$(ndisc6 -q -m -n -r 1 -w 1000 "$address" "$interface" 2>/dev/null)

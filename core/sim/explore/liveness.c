@@ -65,6 +65,19 @@ static bool is_spared(const struct sim_node *node, enum group_answer verdict)
     return runs || node->old.exists || (node->on && !node->hung && verdict == GROUP_UNSURE);
 }
 
+/* Some levels succeed only if nothing answers at the floating addresses. */
+static bool is_silent_enough(
+    const struct sim *sim, const struct group_action_rules *level, int node)
+{
+    bool silent = !sim->node[node].on || sim->node[node].hung;
+
+    for (int i = 0; i < sim->n_addresses; i++) {
+        silent = silent && !sim->address[i].stolen;
+    }
+    return silent ||
+           (strcmp(level->name, SIM_LEVEL_ARP) != 0 && strcmp(level->name, SIM_LEVEL_SHARE) != 0);
+}
+
 /* Self-fencing needs a watcher that the controller has seen armed. */
 static bool has_fence(const struct sim *sim, const struct group_rules *rules, int node)
 {
@@ -72,6 +85,7 @@ static bool has_fence(const struct sim *sim, const struct group_rules *rules, in
 
     for (int i = 0; i < rules->n_fences; i++) {
         found = found || (i + 1 != rules->self_fence && !rules->fence[i].clients_only &&
+                          is_silent_enough(sim, &rules->fence[i], node) &&
                           !(sim->no_fence_hook && strcmp(rules->fence[i].name, "hook fence") == 0));
     }
     return found && sim->fence == SIM_FENCE_WORKS;
@@ -160,8 +174,9 @@ int liveness_find_node(const struct player *player)
     for (i = 0; i < sim->n_nodes; i++) {
         const struct sim_node *n = &sim->node[i];
         bool could = can_be_ordered(player, sim, i) && is_workable(n) && n->share == SIM_SHARE_OK &&
-                     n->jumped_ms == 0 && obeys(n, true) && starts_in_time(player, n) &&
-                     passes(sim, SIM_GATEWAY, SIM_NODE + i) && passes(sim, SIM_SHARE, SIM_NODE + i);
+                     !n->share_cut && n->jumped_ms == 0 && obeys(n, true) &&
+                     starts_in_time(player, n) && passes(sim, SIM_GATEWAY, SIM_NODE + i) &&
+                     passes(sim, SIM_SHARE, SIM_NODE + i);
 
         for (j = 0; j < sim->n_nodes; j++) {
             could = could && (j == i || is_known_out(player, sim, j));

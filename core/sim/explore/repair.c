@@ -75,6 +75,12 @@ void player_repair(struct player *player, struct verdict *verdict)
     memset(&action, 0, sizeof action);
     action.at = action.node = GROUP_NOBODY;
     for (i = 0; i < sim->n_nodes && !verdict_is_final(verdict); i++) {
+        if (sim->node[i].on && sim->node[i].share_cut && sim->has_share) { /* it needs a reboot */
+            action.fault.kind = SIM_CRASH;
+            action.fault.place = SIM_NODE + i;
+            action.fault.other = SIM_NOWHERE;
+            repair_one(player, &action, verdict);
+        }
         if (!sim->node[i].on || sim->node[i].hung) { /* a fence may have switched it off */
             action.fault.kind = SIM_RECOVER;
             action.fault.place = SIM_NODE + i;

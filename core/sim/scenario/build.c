@@ -176,6 +176,10 @@ void build_on_stage(struct run *run, const struct policy *policy)
     for (i = 0; (effect = policy_declared(policy, i)) != NULL; i++) {
         sim_declares(run->sim, effect);
     }
+    for (i = 0; i < table->rules.n_fences; i++) {
+        run->sim->hears_nodes |= strcmp(table->rules.fence[i].name, SIM_LEVEL_ARP) == 0 ||
+                                 strcmp(table->rules.fence[i].name, SIM_LEVEL_SHARE) == 0;
+    }
     for (i = 0; i < table->rules.n_resources; i++) {
         sim_declare_resource(
             run->sim, table->resource[i].thing, table->resource[i].port,

@@ -6,7 +6,7 @@
  * expectation, a time before the one above it, an end that never comes.
  *
  *     return scenario "the primary dies at lunch" {
- *       set { unconfirmed = "fence" },        -- over the configuration's <set>
+ *       set { fence = "hook" },               -- over the configuration's <set>
  *       serving { "server01" },               -- at the start; {} for none; two are allowed
  *       at(60,  crash "server01"),
  *       at(step("start postfix", { on = "server02" }), kill_daemon { restart = 5 }),

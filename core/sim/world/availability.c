@@ -10,7 +10,7 @@ static bool has_all(const struct sim *sim, int node)
     bool services = false, address = false, others = false, other_up = false;
     int i;
 
-    if (!at->on) {
+    if (!at->on || at->share_cut) {
         return false;
     }
     for (i = 0; i < at->n_things; i++) {
@@ -225,7 +225,7 @@ static bool woken(const struct sim *sim, int node)
  * under way, is no more to be stopped in time than one that was up all along. */
 static uint8_t blame(const struct sim *sim, enum serve_cause cause, int late, int early)
 {
-    if (!sim->inside->had_all[early] || !is_blamed(sim, cause, early)) {
+    if (!sim->inside->had_all[early] || sim->node[early].unheard || !is_blamed(sim, cause, early)) {
         return BLAME_NONE;
     }
     if (woken(sim, late) || (cause == SERVE_BY_COMMAND && woken(sim, early))) {

@@ -78,11 +78,11 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
     int i;
 
     hash = digest_mix(
-        hash,
-        (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
-                   node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
-                   node->excused << 13 | node->stopped_at_shutdown << 14 | node->reboots << 15) |
-            (uint64_t)node->share << 2);
+        hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
+                         node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
+                         node->excused << 13 | node->stopped_at_shutdown << 14 |
+                         node->reboots << 15 | node->share_cut << 16 | node->unheard << 17) |
+                  (uint64_t)node->share << 2);
     if (node->shuts_down || node->reboots) {
         hash = digest_mix(
             hash, node->off_ms == GROUP_NEVER_MS ? 1 : (uint64_t)(node->off_ms - sim->now_ms) << 1);

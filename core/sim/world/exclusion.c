@@ -4,6 +4,7 @@
  * Baton is not blamed for what it can't know or prevent:
  * - a resource that a person started, until a status check of that resource has been answered;
  * - a node that a fence or a person has wrongly reported as stopped;
+ * - the addresses of a node that its neighbours have not heard, if a fence relies on that;
  * - a node that is suspended beyond its lease;
  * - among peers, a node on which the guardian has failed and no watchdog is configured. */
 #include "internal.h"
@@ -46,7 +47,7 @@ static bool find_conflict(const struct sim *sim, int node, int64_t sent_ms, char
     const struct sim_node *at = &sim->node[node];
     bool by_hand = false;
 
-    if (!at->on || at->excused || watcher_is_overdue(sim, node) ||
+    if (!at->on || at->excused || at->share_cut || watcher_is_overdue(sim, node) ||
         sim_guardian_overdue(sim, node) || sim->inside->guard[node].woken) {
         return false;
     }
@@ -54,7 +55,7 @@ static bool find_conflict(const struct sim *sim, int node, int64_t sent_ms, char
         const struct sim_thing *thing = &at->thing[i];
 
         if (sim_is_stopped(thing) || !model_moves(sim, thing->name) ||
-            !model_is_exclusive(sim, thing->name)) {
+            !model_is_exclusive(sim, thing->name) || (at->unheard && sim_is_address(thing->name))) {
             continue;
         }
         if (is_visible(sim, thing, sent_ms)) {
@@ -82,7 +83,7 @@ void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t
     if (!model_moves(sim, thing) || was_suspended(sim, node, sent_ms)) {
         return;
     }
-    sim->node[node].excused = false;
+    sim->node[node].excused = sim->node[node].unheard = false;
     for (int other = 0; other < sim->n_nodes && sim->unsafe.at_ms < 0; other++) {
         if (other != node && find_conflict(sim, other, sent_ms, conflict, sizeof conflict)) {
             sim->unsafe.at_ms = sim->now_ms;
@@ -90,6 +91,19 @@ void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t
                 sim->unsafe.text, sizeof sim->unsafe.text, "%s was started on %s while %s", thing,
                 sim->node[node].name, conflict);
         }
+    }
+}
+
+void exclusion_give_share_back(struct sim *sim, int node)
+{
+    char conflict[SIM_NAME_MAX * 3];
+
+    sim->node[node].share_cut = false;
+    if (sim->unsafe.at_ms < 0 && find_conflict(sim, node, sim->now_ms, conflict, sizeof conflict)) {
+        sim->unsafe.at_ms = sim->now_ms;
+        snprintf(
+            sim->unsafe.text, sizeof sim->unsafe.text, "the share was given back while %s",
+            conflict);
     }
 }
 

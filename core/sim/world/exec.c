@@ -207,6 +207,33 @@ static bool power(struct sim *sim, struct event *event, const char *thing, const
     return true;
 }
 
+/* "server01.share_access.off", sent by the controller to the file server. */
+static bool switch_share(struct sim *sim, struct event *event, const char *thing, const char *verb)
+{
+    char name[SIM_NAME_MAX];
+    const char *what = exec_split(thing, name);
+    int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
+
+    if (node == GROUP_NOBODY || strcmp(what, "share_access") != 0) {
+        return false;
+    }
+    if (sim->fence == SIM_FENCE_FAILS) {
+        event->end = END_UNFENCED;
+        event->code = 1;
+        return true;
+    }
+    if (!takes_down(verb)) {
+        exclusion_give_share_back(sim, node);
+    } else if (sim->fence == SIM_FENCE_LIES) {
+        sim_excuse(sim, node);
+    } else {
+        sim->node[node].share_cut = true;
+    }
+    availability_count(sim, SERVE_BY_FAULT);
+    event->applied = true;
+    return true;
+}
+
 /* Can whoever does it reach that node, and does that answer? */
 static bool reaches(struct sim *sim, const struct event *event, int node)
 {
@@ -263,7 +290,8 @@ static void affect(struct sim *sim, struct event *event)
         return;
     }
     if (watcher_serve(sim, event) || power(sim, event, thing, verb) ||
-        elsewhere(sim, event, thing, verb) || event->node == GROUP_NOBODY) {
+        switch_share(sim, event, thing, verb) || elsewhere(sim, event, thing, verb) ||
+        event->node == GROUP_NOBODY) {
         return;
     }
     /* Every simulated node runs the stop list at its shutdown. */
@@ -353,6 +381,9 @@ static bool ask_of_other(
     } else if (strcmp(what, "power") == 0) {
         *yes = sim->node[node].on == (strcmp(verb, "off") != 0);
         event->code = 3;
+    } else if (strcmp(what, "share_access") == 0) {
+        *yes = !sim->node[node].share_cut;
+        event->code = 3;
     } else if (reaches(sim, event, node)) {
         *yes = is_up(sim, node, what);
         event->code = 3; /* as that node itself would say it */
@@ -369,6 +400,27 @@ static bool is_stolen(const struct sim *sim, const char *thing)
     int i = ip != NULL ? model_address(sim, ip + 1, strlen(ip + 1)) : 0;
 
     return i >= 0 && sim->address[i].stolen;
+}
+
+/* Does another node answer ARP for the address? The node that asks listens for a second. */
+static bool is_heard(struct sim *sim, struct event *event, const char *thing)
+{
+    bool heard = false;
+
+    for (int i = 0; i < sim->n_nodes; i++) {
+        struct sim_node *other = &sim->node[i];
+
+        for (int j = 0; i != event->node && j < other->n_things; j++) {
+            if (other->thing[j].up && strcmp(other->thing[j].name, thing) == 0) {
+                bool answers = reaches(sim, event, i);
+
+                other->unheard = !answers;
+                heard = heard || answers;
+            }
+        }
+    }
+    event->late_ms += 1000;
+    return heard;
 }
 
 static void answer_question(struct sim *sim, struct event *event)
@@ -395,7 +447,8 @@ static void answer_question(struct sim *sim, struct event *event)
             return;
         }
     } else if (sim_is_address(thing) && strcmp(verb, "free") == 0) {
-        yes = is_stolen(sim, thing);
+        yes = (sim->hears_nodes && event->node != GROUP_NOBODY && is_heard(sim, event, thing)) ||
+              is_stolen(sim, thing);
         event->code = 1;
     } else if (strcmp(thing, "gateway") == 0) {
         yes = pings(sim, event);

@@ -409,6 +409,9 @@ void status_answer(struct sim *sim, struct event *event);
 void exclusion_start_by_hand(struct sim_thing *thing);
 /* Edited commands have started a second instance on the same node. */
 void exclusion_start_twice(struct sim *sim, int node, const char *thing);
+
+/* The file server lets the node in again, which is unsafe if the node could still write. */
+void exclusion_give_share_back(struct sim *sim, int node);
 /* Baton has received the status of these things of the node, a bit for each. */
 void exclusion_report(struct sim *sim, int node, unsigned things);
 /* A start that Baton sent at `sent_ms` takes effect. Sets `sim->unsafe` if it must not. */

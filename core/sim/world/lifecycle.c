@@ -99,7 +99,7 @@ bool lifecycle_stop(struct sim *sim, int node, struct sim_thing *thing, bool kil
 
 bool lifecycle_sync(struct sim *sim, int node)
 {
-    if (!model_open(sim, SIM_NODE + node, SIM_SHARE)) {
+    if (sim->node[node].share_cut || !model_open(sim, SIM_NODE + node, SIM_SHARE)) {
         return false;
     }
     sim->node[node].dirty = false;

@@ -344,6 +344,7 @@ void model_power_off(struct sim *sim, int node)
 
     at->on = at->hung = false;
     at->dirty = at->excused = at->shuts_down = at->stopped_at_shutdown = at->reboots = false;
+    at->unheard = false;
     at->newest_order = 0;
     at->watcher.stopping = false;
     watcher_end(&at->watcher);
@@ -421,7 +422,8 @@ bool model_share_ok(const struct sim *sim, int node)
             return false;
         }
     }
-    return at->share == SIM_SHARE_OK && model_open(sim, SIM_NODE + node, SIM_SHARE);
+    return at->share == SIM_SHARE_OK && !at->share_cut &&
+           model_open(sim, SIM_NODE + node, SIM_SHARE);
 }
 
 int64_t model_clock_ms(const struct sim *sim, int node, int64_t true_ms)

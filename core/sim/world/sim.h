@@ -291,6 +291,10 @@ struct sim_watcher { /* of self-fencing: see watcher.c */
     int64_t attempt;      /* all grants below this number are revoked */
 };
 
+/* The names of the fence levels that work only on a node which its neighbours don't hear. */
+#define SIM_LEVEL_ARP   "ARP silence"
+#define SIM_LEVEL_SHARE "cut off the share"
+
 struct sim_node {
     char name[GROUP_NAME_MAX], address[GROUP_NAME_MAX];
     bool on, hung;
@@ -299,7 +303,9 @@ struct sim_node {
     enum sim_share share;
     enum sim_system system;    /* a program of the other system fails on it */
     bool delays_writes, dirty; /* dirty: it has writes that have not reached the share yet */
-    bool excused;              /* see sim_excuse */
+    bool share_cut;            /* the file server drops its packets, also after a reboot */
+    bool unheard; /* it had an address, and no answer reached the node that asked for that */
+    bool excused; /* see sim_excuse */
     bool shuts_down, stopped_at_shutdown;
     bool reboots;     /* it boots 20 s after its shutdown has ended */
     int64_t off_ms;   /* when its shutdown ends; GROUP_NEVER_MS while the stop list runs */
@@ -397,6 +403,7 @@ struct sim {
     bool veto;
     bool has_share;
     int64_t job_ended_ms; /* when a node last finished a job or a shutdown */
+    bool hears_nodes;     /* a fence relies on ARP, so the nodes' own answers are modelled */
     bool no_fence_hook;   /* the hooks fence and fence-status fail: there is no program */
     struct {              /* the first start that broke the invariant of exclusion.c */
         int64_t at_ms;    /* -1: none did */

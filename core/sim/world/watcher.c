@@ -81,7 +81,7 @@ bool watcher_may_disarm(const struct sim *sim, int node)
             return false;
         }
     }
-    return model_open(sim, SIM_NODE + node, SIM_SHARE);
+    return !sim->node[node].share_cut && model_open(sim, SIM_NODE + node, SIM_SHARE);
 }
 
 void watcher_run(struct sim *sim, int node)

@@ -5,7 +5,9 @@ action=$1
 shift
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 command -v ipmitool >/dev/null || fail "ipmitool is not installed on the controller"
-output=$(ipmitool -E -N 1 -R 2 "$@" chassis power "$action" 2>&1 </dev/null) || fail "$output"
+# Older controllers never answer ipmitool's first request, so its own retries would slow down every call.
+send() { output=$(ipmitool -E -N 1 -R 1 "$@" chassis power "$action" 2>&1 </dev/null); }
+send "$@" || send "$@" || fail "$output"
 [ "$action" = status ] || exit 0
 case $output in
 *"Chassis Power is on"*) exit 0 ;;

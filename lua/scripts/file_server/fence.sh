@@ -19,7 +19,7 @@ grep -qs '^include "/etc/baton-fence/\*.nft"' /etc/nftables.conf /etc/sysconfig/
     fail 'a reboot would end the fence: nftables.conf lacks include "/etc/baton-fence/*.nft"'
 [ ! -d /run/systemd/system ] || systemctl -q is-enabled nftables ||
     fail 'a reboot would end the fence: nftables.service is not enabled'
-[ "$verb" = cut ] || exit 0
+[ "$verb" = cut ] || exec ip -o address show
 mkdir -p /etc/baton-fence
 {
     echo "add table inet $name; flush table inet $name"

@@ -1,16 +1,15 @@
 #!/bin/bash
-# A fence that is a real one: ipmitool against OpenIPMI's simulator of a management controller.
-# The holder can't be asked any more; the first level fails, the second switches its power off
-# and sees that, and the standby takes over. With a wrong password nothing is started.
+# <fence kind="ipmi"/>: ipmitool against OpenIPMI's simulator of a management controller.
 #
 #   fence-ipmi.sh BUILD_DIRECTORY
+# shellcheck disable=SC2317  # called through ok and wait_for
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" ipmitool ipmi_sim jq
-# shellcheck source=tests/live/support/files-lab
-. "$(dirname "$0")/../support/files-lab"
+# shellcheck source=tests/live/fencing/power-lab
+. "$(dirname "$0")/power-lab"
 bmc=
 
 end_bmc() {
@@ -31,7 +30,10 @@ case $1 in
 get) [ -e "$here/off" ] && echo power:0 || echo power:1 ;;
 set)
     shift
-    [ "$1" != power ] || { [ "$2" = 0 ] && touch "$here/off" && rm -f "$here/../nodes/server01.up"; } ;;
+    case $1$2 in
+    power0) [ -e "$here/stuck" ] || touch "$here/off" ;;
+    power1) rm -f "$here/off" ;;
+    esac ;;
 esac
 exit 0
 SH
@@ -41,8 +43,7 @@ mc_setbmc 0x20
 mc_add 0x20 0 no-device-sdrs 0x23 9 8 0x9f 0x1291 0xf02 persist_sdr
 mc_enable 0x20
 END
-    printf right >"$work/bmc/password"
-    printf wrong >"$work/bmc/other"
+    printf right-7f3a >"$work/bmc/password"
     for port in $(shuf -i 20000-29999 -n 10); do
         cat >"$work/bmc/lan.conf" <<END
 name "bmc"
@@ -54,7 +55,7 @@ set_working_mc 0x20
     guid a123456789abcdefa123456789abcdef
   endlan
   chassis_control "$work/bmc/chassis 0x20"
-  user 2 true "baton" "right" admin 10 md5
+  user 2 true "baton" "right-7f3a" admin 10 md5
 END
         ipmi_sim -n -c "$work/bmc/lan.conf" -f "$work/bmc/commands" -s "$work/bmc" >"$work/bmc.log" 2>&1 &
         bmc=$!
@@ -73,42 +74,37 @@ power_is() { # on|off PORT
         grep -q "is $1"
 }
 
-configure() { # PASSWORD_FILE
-    fresh_nodes
-    rm -rf "$work/state" "$work/bmc/off"
-    sed -i "s#<policy .*#<policy file=\"$here/../fencing/fence.lua\"><set name=\"directory\" value=\"$work/nodes\"/>\
-<set name=\"ipmi_port\" value=\"$ipmi_port\"/><set name=\"ipmi_password_file\" value=\"$work/bmc/$1\"/></policy>#" \
-        "$work/baton.xml"
+# Nothing listens at the address of server02.
+element() {
+    echo "<fence kind=\"ipmi\" user=\"baton\" secret=\"power\" port=\"$ipmi_port\" timeout=\"$1\">"
+    printf '<set node="%s" name="address" value="%s"/>' server01 127.0.0.1 server02 "${2:-127.0.0.2}"
+    echo '</fence>'
 }
 
-# server01 serves, falls ill, and can't be asked any more.
-lose_holder() { # LOG
-    start_daemon "$1"
-    wait_for 20 holder_is server01 || fail "server01 is not adopted"
-    touch "$work/nodes/server01.lost"
-    rm -f "$work/nodes/server01.ok"
-}
-
-fence_ended() { # OUTCOME LOG
-    ask history --json --limit 500 | jq -e --arg outcome "$1" '(if type == "array" then . else .rows end)
-        | any(.[]; .kind == "step-end" and (.name | test("IPMI")) and .outcome == $outcome)' >/dev/null
-}
-
-chmod go-w "$here/../fencing/fence.lua"
-mkdir -p "$work/bmc"
 start_bmc || fail "ipmi_sim does not start"
+set_password wrong
+ok "each server needs a controller" is_refused '<fence kind="ipmi" user="a" secret="power"/>' "of server01 is missing"
+ok "... of its own" is_refused "$(element 20 127.0.0.1)" "have the same management controller"
+configure "$(element 20)"
+ok "a wrong password is no proof" is_no_proof "Unable to establish"
 
-configure other
-lose_holder wrong.log
-wait_for 60 held_by unconfirmed || fail "no hold though the fence can't work"
-fence_ended fail || fail "the history does not say that the fence failed"
-[ ! -e "$work/nodes/server02.up" ] || fail "server02 was started beside a holder that may serve"
-stop_daemon
-
-configure password
-lose_holder right.log
-wait_for 60 holder_is server02 || fail "server02 did not take over"
-power_is off "$ipmi_port" || fail "the power is not off"
-fence_ended ok || fail "the history does not say that the fence worked"
+set_password right-7f3a
+configure "$(element 60)"
+ok "preflight gets the status" preflight_says "the power is on"
+ok "... and finds a controller that does not answer" preflight_says "can't get the power status"
+ok "the second level fences the server" is_fenced
+ok "... it is off" power_is off "$ipmi_port"
+ok "it is switched on again" wait_for 60 power_is on "$ipmi_port"
+ok "the password is in no log" keeps_password
 check_history
-echo "2 passed, 0 failed"
+
+touch "$work/bmc/stuck"
+configure "$(element 20)"
+ok "an order that was accepted is no proof" is_no_proof "the power is on"
+touch "$work/bmc/off"
+configure "$(element 20)"
+ok "off already is a proof, too" is_fenced
+end_bmc
+configure "$(element 20)"
+ok "a controller that is gone is no proof" is_no_proof "not proven off"
+echo "$passed passed, 0 failed"

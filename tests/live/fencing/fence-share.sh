@@ -70,9 +70,12 @@ cat >"$work/baton.xml" <<END
     <policy file="$work/smartermail-nlb.lua">
       $(printf '<set name="%s" value="%s"/>' submission_port 0 imap_port 0 pop3_port 0 web_port 0 winrm_port "$port" \
         every 0.3 timeout 1 fall 2 rise 1 settle 0.5 restarts 0 failback false look_deadline 1 \
-        nlb_deadline 5 deadline 2 fence_share root@10.9.0.9 fence_ssh_config "$work/ssh_config" \
-        fence_addresses 'server01=10.9.0.1 fe80::1, server02=10.9.0.2')
+        nlb_deadline 5 deadline 2)
     </policy>
+    <fence kind="share" server="root@10.9.0.9" ssh-config="$work/ssh_config">
+      <set node="server01" name="addresses" value="10.9.0.1 fe80::1"/>
+      <set node="server02" name="addresses" value="10.9.0.2"/>
+    </fence>
     $(hosts_nodes)
   </group>
 </baton>

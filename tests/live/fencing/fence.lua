@@ -1,8 +1,6 @@
 -- A policy for tests of fences: a "service" on a node is a file NODE.up in a directory, its health
 -- a file NODE.ok. A node of which there is a file NODE.lost can't be asked.
 
-local fence = require "fence"
-
 local function path(node, what)
     return param.directory .. "/" .. node.name .. "." .. what
 end
@@ -47,8 +45,6 @@ return policy {
     transitions = { { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) } },
     fence = {
         action { name = "fence: ask nicely", run = function() return false, "it does not listen" end },
-        fence.ipmi { address = "127.0.0.1", port = param.ipmi_port, user = "baton", deadline = 10,
-            password_file = param.ipmi_password_file },
     },
     settle = 0.5,
 }

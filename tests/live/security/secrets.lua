@@ -61,6 +61,5 @@ return policy {
     health = function()
         return true
     end,
-    fence = { hook "fence" },
     settle = 0.3,
 }

@@ -29,7 +29,7 @@ plant() { # NAME: a file with a secret of its own
     (umask 077 && echo "$word" >"$work/secrets/$1")
     echo "$word" >>"$work/words"
 }
-for name in bearer body windows etcd webhook mail ipmi; do plant $name; done
+for name in bearer body windows etcd webhook mail; do plant $name; done
 printf 'baton:%s' "$(cat "$work/secrets/windows")" | base64 -w 0 >>"$work/words"
 echo >>"$work/words"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=127.0.0.1 -days 365 \
@@ -88,7 +88,6 @@ configure() { # MORE-ELEMENTS NODES
         "webhook_token_file = $work/secrets/webhook" "deadline = 5"
     hook resumed notify-mail "mail_to = a@example.org" "mail_server = smtp://127.0.0.1:$smtp" "mail_user = baton" \
         "mail_password_file = $work/secrets/mail" "mail_tls = no"
-    hook fence fence-ipmi "server01 = 127.0.0.1" "password_file = $work/secrets/ipmi" "deadline = 2"
     cp "$here/../security/secrets.lua" "$work/policy.lua" && chmod 644 "$work/policy.lua"
     cat >"$work/baton.xml" <<XML
 <baton>
@@ -149,7 +148,6 @@ sed 's/$/x/' "$work/secrets/header" >"$work/secrets/wrong"
 ask failover files --wait --reason test >/dev/null || fail "no planned move"
 ask pause files --reason test >/dev/null
 ask resume files --reason test >/dev/null
-ask hooks test --config "$work/baton.xml" fence server01 --really >/dev/null
 for name in bearer body webhook mail windows; do
     wait_for 20 was_used $name || fail "the secret $name was not used"
 done

@@ -1,0 +1,37 @@
+#!/bin/bash
+# A fenced server is switched on again and becomes a standby, unless its service would start at boot.
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up records
+# A server that the agent booted itself would end with the agent's process group, so the test does that.
+cat >"$LAB_DIR/agent" <<END
+#!/bin/sh
+eval "\$(cat)"
+case \$action in
+off) "$LAB_DIR/lab" power-off "\$plug" ;;
+on) touch "$LAB_DIR/\$plug.wanted" ;;
+status) ! "$LAB_DIR/lab" is-off "\$plug" || { echo "Status: OFF"; exit 2; } ;;
+esac
+END
+chmod 755 "$LAB_DIR/agent"
+LAB_GROUP_XML="<fence kind=\"agent\" agent=\"$LAB_DIR/agent\">
+    $(printf '<set node="%s" name="plug" value="%s"/>' server0{1,1,2,2})</fence>"
+status_has() { lab_baton status --json | grep -F "$1"; }
+lab_guard "${LAB_QUICK[@]}"
+require "Baton knows that nothing starts at boot" wait_for 70 not status_has "not known yet what starts"
+lab_on server02 systemctl --quiet enable records
+
+lab_cut server01
+require "server02 takes over" wait_for 60 lab_is_active server02
+check "server01 was switched off" lab_is_off server01
+require "server01 is switched on again" wait_for 60 test -e "$LAB_DIR/server01.wanted"
+lab_reconnect
+lab_boot server01
+require "... and is a standby" wait_for 60 lab_all_well server02
+
+require "Baton notices the enabled unit" wait_for 90 status_has "records.service starts at boot"
+lab_cut server02
+require "server01 takes over" wait_for 60 lab_is_active server01
+check "status says why server02 stays off" wait_for 60 status_has "it stays off: records.service would start at boot"
+check "... and it does" test ! -e "$LAB_DIR/server02.wanted"
