@@ -23,6 +23,7 @@ end
 -- Returns true if nobody answers, false if somebody does, and nil if that is not known; and why.
 local function listen(node, place)
     local result = send(node, "unique", place)
+    result = result.unknown and send(node, "unique", place) or result -- The next try of a fence is a minute away.
     if result.failed then
         return false, ("%s hears that %s"):format(node.name, result.detail)
     elseif not result.ok or result.latency < LISTEN_MIN then
@@ -56,7 +57,7 @@ end
 ---@param list ResourceList
 ---@return number
 function neighbours.timeout(list)
-    return START_TIME + TIMEOUT * ROUNDS * (#list // AT_ONCE + 2)
+    return START_TIME + 2 * TIMEOUT * ROUNDS * (#list // AT_ONCE + 2)
 end
 
 --- Succeeds if another node has heard no answer for 3 s for each address that the node may have, and none has heard
@@ -99,7 +100,7 @@ end
 ---@return Check
 function neighbours.check(list)
     return check { name = "fence-arp", title = "the server hears who has the floating addresses",
-        timeout = 30 + 2 * TIMEOUT * #list,
+        timeout = 30 + 4 * TIMEOUT * #list,
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
             local heard = 0
