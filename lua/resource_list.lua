@@ -632,7 +632,15 @@ end
 
 --- Kill one resource, and wait until it is proven stopped.
 function List:kill(i, node, timeout)
-    return self:stop_by(resource.kill, i, node, timeout)
+    local fence = self[i].exclusive and self.self_fence
+    if fence then
+        fence:observe_kill(node, false)
+    end
+    local done, why = self:stop_by(resource.kill, i, node, timeout)
+    if fence and done then
+        fence:observe_kill(node, true)
+    end
+    return done, why
 end
 
 --- Write out what the node's kernel still holds for the share, then disarm its watcher. Waits.

@@ -139,7 +139,7 @@ script(scenario/run-leased ALL SANITIZED BUILDS baton COST 40)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
-        documented-examples shutdown-with-only-an-address)
+        documented-examples shutdown-with-only-an-address windows-watcher-dies-unseen)
   script(scenario/cases/${name}.sh ALL BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 60)
@@ -186,6 +186,7 @@ script(live/fencing/self-fence.sh ALL ALONE BUILDS programs COST 600)
 foreach(name faults untouched)
   script(live/fencing/self-fence-${name}.sh LONG ALONE BUILDS programs)
 endforeach()
+script(live/fencing/self-fence-windows.sh ALL BUILDS programs COST 200)
 script(live/storage/nfs-failover.sh ALL ALONE BUILDS programs COST 600)
 foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fence storage/nfs-cut-without-fence
         storage/nfs-late-write storage/nfs-server-boots-last storage/nfs-server-outage storage/nfs-stale-lock)

@@ -97,13 +97,16 @@ local function read_element(element, list)
     return kind.from_xml(element, list)
 end
 
--- Returns why the node may still write, or nil.
+-- Returns why the node may still write, or nil. A request to a silent node would delay the next level, so the last
+-- status is consulted first.
 local function find_writer(list, node)
+    for i, r in ipairs(list) do
+        if r.exclusive and not r.address and (node.serving == nil or (list.seen[node][i] or {}).state ~= "stopped") then
+            return r.name .. " is not seen stopped, and may still write"
+        end
+    end
     for _, r in ipairs(list:resources_on(node, true)) do
         if r.exclusive and not r.address then
-            if node.serving == nil then
-                return "the server does not answer, and may still write"
-            end
             local runs, detail = resource.runs(r, node)
             if runs ~= false then
                 return detail .. ": it would keep running there without clients"

@@ -3,7 +3,6 @@
 local fence_levels = require "fence_levels"
 local remote       = require "remote"
 local self_fence   = require "self_fence"
-local shutdown     = require "shutdown"
 local watcher      = require "watcher"
 
 local fence_self = {}
@@ -59,9 +58,9 @@ local function make_check(fence)
                     end
                 end
             end
-            if not shutdown.can_stop(fence.list) then
-                return false, "a stop needs Lua or a secret, so each shutdown and each revocation ends in a reset",
-                    'write stop, kill and status of each resource as { "program", "argument" }'
+            local problem, advice = watcher.check_stop_list(fence.list)
+            if problem then
+                return false, problem, advice
             end
             return true, ("a failover waits %.0f s for its lease to end"):format(self_fence.wait_time(fence))
         end }

@@ -3,8 +3,8 @@
 -- The start record has a Lease for each node that may have a watcher. Three things change it: the step that arms before
 -- a start, the fence, and, between operations, the probe that calls `maintain`.
 
+local remote   = require "remote"
 local resource = require "resource"
-local shutdown = require "shutdown"
 local watcher  = require "watcher"
 
 local self_fence = {}
@@ -14,6 +14,8 @@ local WRITE_DELAY = 2    -- seconds for which a write that was sent may travel
 local RENEWALS    = 5    -- in one lease
 local TIMEOUT     = 15   -- seconds for a request that touches the share
 local ARM_AGAIN   = 20   -- seconds after a node has refused the watcher
+
+local UNKILLABLE = "a resource has survived a kill, and on Windows the watcher can do no more than kill"
 
 ---@class Lease
 ---@field node string
@@ -89,7 +91,8 @@ end
 function SelfFence:observe(node, began, grant, runs)
     local record, lease, state = self.list:start_record(), self:lease_of(node), self.nodes[node]
     if runs ~= nil then
-        state.runs = runs
+        state.killed_at = (runs or began < (state.killed_at or 0)) and state.killed_at or nil
+        state.runs, state.survives = runs, state.killed_at and (state.survives or began >= state.killed_at)
     end
     if began <= state.armed_at or lease and has_grant(lease, grant) then
         return
@@ -100,6 +103,16 @@ function SelfFence:observe(node, began, grant, runs)
     elseif lease and (runs or not lease.is_revoked) then
         record:change_lease(lease, { is_armed = false })
     end
+end
+
+--- Take note of a kill. If a status shows a resource after a kill that has failed, the watcher of a Windows node would
+--- fail too.
+---@param node Node
+---@param has_succeeded boolean  false: it begins
+function SelfFence:observe_kill(node, has_succeeded)
+    local state = self.nodes[node]
+    state.killed_at = remote.is_windows(node) and not has_succeeded and now() or nil
+    state.survives = state.killed_at and state.survives
 end
 
 -- Echoes the last stamp unless the grant is revoked, and gets the next one. Returns as watcher.send does.
@@ -152,9 +165,7 @@ function SelfFence:arm(node)
     end
     local lease = self:issue_grant(node)
     local grant, began = newest(lease), now()
-    local report, why, result
-    local is_prepared = parallel(function() return shutdown.prepare(self.list, node, TIMEOUT) end,
-        function() report, why, result = watcher.send(node, TIMEOUT, "arm", lease, grant) end)
+    local is_prepared, report, why, result = watcher.arm(self.list, node, TIMEOUT, lease, grant)
     if lease ~= self:lease_of(node) or lease.is_revoked or grant ~= newest(lease) then
         return nil, "the grant was revoked meanwhile"
     elseif result.unknown or is_prepared == nil then
@@ -231,7 +242,7 @@ function SelfFence:keep_lease(node)
         end
     end
     if (state.report and state.report.age or 0) > lease.seconds then
-        return false, "the share does not renew the lease: the node resets itself if batond ends now"
+        return false, "the share does not renew the lease: the node fences itself if batond ends now"
     end
     return true, "renewed"
 end
@@ -242,6 +253,8 @@ function SelfFence:describe(node)
         return true, lease and "to be disarmed: the group is paused" or "disarmed: the group is paused"
     elseif not node.holds or node.out or node.transport == "local" then
         return true, "not needed"
+    elseif self.nodes[node].survives then
+        return false, UNKILLABLE
     elseif lease and lease.is_armed then
         return true, lease.is_revoked and "revoked" or "armed"
     elseif self.nodes[node].refusal then
@@ -296,6 +309,9 @@ end
 ---@return string why
 function SelfFence:fence(node)
     local record, lease, state = self.list:start_record(), self:lease_of(node), self.nodes[node]
+    if state.survives then
+        return false, UNKILLABLE
+    end
     while lease and lease.is_armed and lease == self:lease_of(node) do
         record:change_lease(lease, { is_revoked = true })
         record:await_durable()

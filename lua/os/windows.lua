@@ -15,7 +15,7 @@ windows.is = remote.is_windows
 
 local BATCH = script_file "windows/status.ps1"
 local LISTENER = script_file "windows/listener.ps1"
-local BOOT = script_file "windows/boot.ps1"
+local BOOT = script_file "windows_watcher/state.ps1" .. "\n" .. script_file "windows/boot.ps1"
 
 --- One request for all status checks of a Windows node; see status_request.lua. A status script runs inside this
 --- request, so it ends by `return` or `throw`, never by `exit`.
@@ -24,7 +24,8 @@ local BOOT = script_file "windows/boot.ps1"
 function windows.status_request(items)
     local scripts, on_share = {}, nil
     for i, item in ipairs(items) do
-        local command = item.command or powershell.request(item.port and LISTENER or BOOT, item.port).command
+        local command = item.command
+            or powershell.request(item.port and LISTENER or BOOT, item.port or group.name).command
         if command[2] ~= "-Command" then
             error(("the status of %s can't run on Windows: make it with powershell.request"):format(item.thing), 0)
         end

@@ -137,7 +137,7 @@ function refuse_start(node, service) end
 ---@return ScenarioAction
 function delay_writes(node) end
 
---- The node's watcher of self-fencing hangs, if it has one. Its watchdog then resets the node.
+--- The node's watcher of self-fencing hangs, if it has one. Its watchdog then resets the node; Windows has none.
 ---@param node string
 ---@return ScenarioAction
 function hang_watcher(node) end

@@ -186,6 +186,9 @@ end
 
 -- [Microsoft.Win32.Registry]::GetValue
 function services.registry_value(host, key, value)
+    if key:find "^HKEY_LOCAL_MACHINE\\SOFTWARE\\BatonWatcher%." then
+        return nil -- These hosts run no watcher.
+    end
     local name = key:match "^HKEY_LOCAL_MACHINE\\SYSTEM\\CurrentControlSet\\Services\\(.*)$"
     assert(name and value == "FailureActions", "FailureActions of a service is all that is known here")
     return (find(host, name) or {}).recovery_s and "binary" or nil

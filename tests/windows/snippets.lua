@@ -61,6 +61,15 @@ local made = {
         local spec = { server = "nas01", windows = true, addresses = { server01 = "10.9.0.1 fe80::1" } }
         return function(node) return m.run(spec, node, "cut", {}), m.covers(spec, node) end
     end,
+    watcher_windows = function(_, m)
+        local lease = { share = HOSTILE, node = HOSTILE, seconds = 20, watchdog = 5 }
+        return function()
+            for _, verb in ipairs { "arm", "renew", "disarm", "revoke", "confirm" } do
+                m[verb](lease, 1000000000000000, "1")
+                m[verb](lease, 10000000000000000, "1")
+            end
+        end
+    end,
     windows_login = function(_, m) return m.enter end,
     copies = all_of_copies,
     windows_copies = all_of_copies,

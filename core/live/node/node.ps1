@@ -62,10 +62,22 @@ function Get-TimeLeft {
     if ($left -gt 0) { [int]$left } else { 0 }
 }
 
+# True if the watcher of self-fencing has stopped the group since this request was sent, or the
+# controller does not know of that stop yet. See lua/scripts/windows_watcher/state.ps1.
+function Test-Barred {
+    $key = 'HKEY_LOCAL_MACHINE\SOFTWARE\BatonWatcher.' + $request.Scope.Split('@')[0]
+    if ([Microsoft.Win32.Registry]::GetValue($key, 'stopping', $null)) { return $true }
+    $barred = [Microsoft.Win32.Registry]::GetValue($key, 'barred', $null)
+    $barred -and (($request.Deadline - $request.Timeout) -le [int64]$barred)
+}
+
 # Sets Status if the request must not run.
 function Approve-Request {
     if ($request.Operation -ne 0) {
         try { Register-Operation } catch { }
+    }
+    if ($request.Changes -and $request.Starts) {
+        try { if (Test-Barred) { $request.Status = 'late' } } catch { }
     }
     $latest = (Get-UptimeMs) + $request.Timeout
     if ($latest -lt $request.Deadline) { $request.Deadline = $latest }
@@ -77,7 +89,8 @@ function Approve-Request {
 
 # Sets Status if the share can't be used. The errors are 5: access denied; 86 and 1326: wrong
 # password; 1327 to 1331 and 1909: the account may not log in; 1219: it has logged in already. The
-# drive ends with the scope, so this function is dot-sourced.
+# drive ends with the scope, so this function is dot-sourced. A script finds the login in
+# $BatonShareLogin.
 function Connect-Share {
     if (-not $request.User) {
         try { $null = [IO.File]::GetAttributes($request.Share) } catch {
@@ -90,6 +103,7 @@ function Connect-Share {
     $login = New-Object Net.NetworkCredential
     $login.Password = $request.Password
     $login = New-Object Management.Automation.PSCredential $user, $login.SecurePassword
+    $request.Login = $login
     try { $null = New-PSDrive -Name BatonShare -PSProvider FileSystem -Root $request.Share -Credential $login } catch {
         $number = $_.Exception.GetBaseException().NativeErrorCode
         if (@(86, 1326, 1327, 1328, 1329, 1330, 1331, 1909) -contains $number) {
@@ -103,7 +117,7 @@ function Connect-Share {
 # Runs in a second runspace, where `exit` ends the script and not the process, and where modules
 # stay loaded. Out-String would break a long text into lines.
 $scriptRunner = {
-    param($BatonScript)
+    param($BatonScript, $BatonShareLogin)
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
     try {
@@ -121,7 +135,7 @@ function Invoke-Script {
     [Console]::SetIn((New-Object IO.StringReader ($utf8.GetString($request.Input))))
     $job.Commands.Clear()
     $job.Streams.ClearStreams()
-    $null = $job.AddScript($scriptRunner.ToString(), $true).AddArgument($request.Script)
+    $null = $job.AddScript($scriptRunner.ToString(), $true).AddArgument($request.Script).AddArgument($request.Login)
     try { $null = $job.Invoke($null, $jobSettings) } catch {
         $reason = $_.Exception.GetBaseException()
         if ($reason -isnot [Management.Automation.ExitException]) { throw }

@@ -25,7 +25,8 @@
  * What is not tried, because no policy can do anything about it: a fence that reports success
  * and lies (what a fence reports is what confirms a node out), a command of the operator that
  * confirms what is not true, a process outside its unit if its resource has no port, and faults of
- * what only the clients see.
+ * what only the clients see. A run is not judged any more once it has come to what self-fencing on
+ * Windows does not cover (`beyond_watcher` in sim.h); `baton simulate` shows the harm.
  *
  * Forks workers; blocks; for command lines and child processes only, never in the daemon's
  * own loop.

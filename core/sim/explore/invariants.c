@@ -267,6 +267,9 @@ bool invariants_now(struct player *player, struct verdict *verdict)
 {
     const struct course *course = &player->course;
 
+    if (run_sim(player->run)->beyond_watcher) {
+        return false;
+    }
     if (two_serve(player, verdict) || unsafe_start(player, verdict) || bad_holds(player, verdict) ||
         fallen(player, verdict) || failed_move(player, verdict)) {
         return true;

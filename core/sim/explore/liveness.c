@@ -78,10 +78,11 @@ static bool is_silent_enough(
            (strcmp(level->name, SIM_LEVEL_ARP) != 0 && strcmp(level->name, SIM_LEVEL_SHARE) != 0);
 }
 
-/* Self-fencing needs a watcher that the controller has seen armed. */
+/* Self-fencing needs a watcher that the controller has seen armed. On Windows it only kills. */
 static bool has_fence(const struct sim *sim, const struct group_rules *rules, int node)
 {
-    bool found = sim->node[node].watcher.was_seen;
+    const struct sim_node *n = &sim->node[node];
+    bool found = n->watcher.was_seen && (n->system != SIM_WINDOWS || obeys(n, false));
 
     for (int i = 0; i < rules->n_fences; i++) {
         found = found || (i + 1 != rules->self_fence && !rules->fence[i].clients_only &&

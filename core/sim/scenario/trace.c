@@ -439,7 +439,9 @@ void trace_world(void *arg, const struct sim_trace *trace)
         trace_line(
             run,
             &(struct run_entry){.kind = RUN_GUARDIAN, .node = trace->node, .level = WORLD_ALERT},
-            "the watcher resets %s%s", run_node_name(run, trace->node),
+            "the watcher %s %s%s",
+            run->sim->node[trace->node].system == SIM_WINDOWS ? "kills the resources of" : "resets",
+            run_node_name(run, trace->node),
             trace->up ? ", too late: a real machine that resumes can write before that" : "");
         break;
     case SIM_TRACE_RESET:

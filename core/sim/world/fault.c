@@ -24,7 +24,7 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
     { SIM_SHUT_DOWN, "shut_down", SIM_SHAPE_NODE, false, SIM_RECOVER, false, 0, 0,
       "a node shuts down cleanly: it stops its resources, and is off 10 s later" },
         { SIM_HANG_WATCHER, "hang_watcher", SIM_SHAPE_NODE, false, SIM_HANG_WATCHER, false, 0, 0,
-      "the watcher of self-fencing hangs, so its watchdog resets the node" },
+      "the watcher of self-fencing hangs, so its watchdog resets the node; Windows has none" },
     { SIM_RECOVER, "recover", SIM_SHAPE_NODE, true, SIM_RECOVER, false, 0, 0,
       "a node boots, or resumes after a hang, as does the controller; its disk and its login work" },
     { SIM_CRASH_SERVICE, "crash_service", SIM_SHAPE_SERVICE, false, SIM_RECOVER_SERVICE, false, 0, 0,

@@ -44,10 +44,7 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
     } else if (fault->kind == SIM_SHUT_DOWN) {
         lifecycle_shut_down(sim, node);
     } else if (fault->kind == SIM_HANG_WATCHER) {
-        struct sim_watcher *watcher = &sim->node[node].watcher;
-
-        watcher->hung_ms =
-            watcher->grant != 0 && watcher->hung_ms == 0 ? sim->now_ms : watcher->hung_ms;
+        watcher_hang(sim, node);
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -65,9 +62,12 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         model_put_back(sim, node);
     } else if (!sim->node[node].on) {
         model_boot(sim, node);
-    } else if (watcher_is_overdue(sim, node)) {
-        watcher_reset_node(sim, node);
+    } else if (watcher_is_overdue(sim, node) && sim->node[node].system != SIM_WINDOWS) {
+        watcher_expire(sim, node);
     } else if (sim->node[node].hung) {
+        if (watcher_is_overdue(sim, node)) {
+            watcher_expire(sim, node);
+        }
         sim_guardian_node_goes_on(sim, node);
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;

@@ -398,7 +398,11 @@ bool watcher_may_disarm(const struct sim *sim, int node);
 void watcher_end(struct sim_watcher *w);
 /* The node hangs, and its lease has ended meanwhile. */
 bool watcher_is_overdue(const struct sim *sim, int node);
-void watcher_reset_node(struct sim *sim, int node);
+/* The lease has ended: resets the node, or on Windows kills its resources. */
+void watcher_expire(struct sim *sim, int node);
+void watcher_hang(struct sim *sim, int node);
+/* An answer says that the node has no watcher. */
+void watcher_report_none(struct sim *sim, int node);
 uint64_t watcher_mix(uint64_t hash, const struct sim *sim, int node);
 
 /* ---- status.c, exclusion.c --------------------------------------------------------------- */

@@ -285,6 +285,8 @@ struct sim_watcher { /* of self-fencing: see watcher.c */
     int64_t hung_ms;             /* since when it hangs; 0: it does not */
     int64_t stop_ms;             /* its orderly stop begins or continues then; 0: never */
     bool stopping;               /* as the files of these names in lua/scripts/watcher/common.sh */
+    bool kills;                  /* on Windows: its lease has ended */
+    bool died_unseen;            /* on Windows: it is dead, and the controller can't know that */
     int64_t barred_ms;
     int64_t kill_ms;      /* the orderly stop kills from then on */
     int64_t last_created; /* the newest grant on the share */
@@ -338,7 +340,7 @@ enum sim_trace_kind {
     SIM_TRACE_CHANGE,      /* a thing of a node came up or went down, by whatever cause */
     SIM_TRACE_SERVED,      /* who serves, or whether the client is served, is not as before */
     SIM_TRACE_GUARD,       /* the guardian of the node begins to stop it (`up`), or is through */
-    SIM_TRACE_SELF_FENCED, /* the watcher has reset the node; `up`: late, after a hang */
+    SIM_TRACE_SELF_FENCED, /* the lease of its watcher has ended; `up`: late, after a hang */
     SIM_TRACE_RESET, /* the watchdog has switched the node off: whoever drives the world kills its
                       Baton before the next step */
 };
@@ -403,6 +405,7 @@ struct sim {
     bool veto;
     bool has_share;
     int64_t job_ended_ms; /* when a node last finished a job or a shutdown */
+    bool beyond_watcher;  /* a Windows node counts as fenced, but its watcher has failed */
     bool hears_nodes;     /* a fence relies on ARP, so the nodes' own answers are modelled */
     bool no_fence_hook;   /* the hooks fence and fence-status fail: there is no program */
     struct {              /* the first start that broke the invariant of exclusion.c */

@@ -87,7 +87,7 @@ static void format_item(struct sim *sim, struct event *event, char *item, char *
         if (at->watcher.grant != 0) {
             snprintf(grant, sizeof grant, " grant=%lld", (long long)at->watcher.grant);
         } else {
-            at->watcher.was_seen = false;
+            watcher_report_none(sim, event->node);
         }
         snprintf(
             text, size, "%s%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", grant,

@@ -1,5 +1,8 @@
 /* Self-fencing: the model of lua/scripts/watcher. A watcher that reaches the share renews its lease
- * at every moment, which is the worst case for a controller that waits for the lease's end. */
+ * at every moment, which is the worst case for a controller that waits for the lease's end.
+ *
+ * On Windows it is lua/scripts/windows_watcher: it kills instead of resetting, and has no watchdog.
+ */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -11,12 +14,17 @@
 #define OUTPUT_MAX 96
 #define RETRY_MS   200 /* between two attempts of the orderly stop */
 
+static bool is_on_windows(const struct sim *sim, int node)
+{
+    return sim->node[node].system == SIM_WINDOWS;
+}
+
 static int64_t lease_end_ms(const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
     int64_t since_ms = w->echoed_ms > w->share_ms ? w->echoed_ms : w->share_ms;
 
-    if (w->grant == 0 || w->renews) {
+    if (w->grant == 0 || w->renews || w->kills) {
         return GROUP_NEVER_MS;
     }
     return w->hung_ms != 0
@@ -32,17 +40,63 @@ bool watcher_is_overdue(const struct sim *sim, int node)
 void watcher_end(struct sim_watcher *w)
 {
     w->grant = w->hung_ms = w->stop_ms = 0;
-    w->renews = false;
+    w->renews = w->kills = false;
 }
 
-void watcher_reset_node(struct sim *sim, int node)
+void watcher_hang(struct sim *sim, int node)
+{
+    struct sim_watcher *w = &sim->node[node].watcher;
+
+    if (w->grant != 0 && is_on_windows(sim, node)) {
+        watcher_end(w);
+        w->died_unseen = true;
+    } else if (w->grant != 0 && w->hung_ms == 0) {
+        w->hung_ms = sim->now_ms;
+    }
+}
+
+static bool is_heard(const struct sim *sim, int node)
+{
+    const struct sim_link *back = &sim->link[SIM_NODE + node][sim->monitor];
+
+    return !back->cut && back->loss == 0 && back->delay_ms == 0;
+}
+
+void watcher_report_none(struct sim *sim, int node)
+{
+    struct sim_watcher *w = &sim->node[node].watcher;
+
+    w->was_seen = false;
+    w->died_unseen = w->died_unseen && !is_heard(sim, node);
+}
+
+static void stop_things(struct sim *sim, int node, bool kill)
+{
+    struct sim_node *at = &sim->node[node];
+
+    at->watcher.barred_ms = at->watcher.stopping ? at->watcher.barred_ms : sim->now_ms;
+    at->watcher.stopping = true;
+    at->watcher.stop_ms = sim->now_ms + RETRY_MS;
+    for (int i = 0; i < at->n_things; i++) {
+        if (model_moves(sim, at->thing[i].name)) {
+            lifecycle_stop(sim, node, &at->thing[i], kill);
+        }
+    }
+}
+
+void watcher_expire(struct sim *sim, int node)
 {
     struct sim_trace trace = {
         .kind = SIM_TRACE_SELF_FENCED, .node = node, .up = sim->node[node].hung};
 
-    model_power_off(sim, node);
-    sim->node[node].reboots = true;
-    sim->node[node].off_ms = sim->now_ms;
+    if (is_on_windows(sim, node)) {
+        sim->node[node].watcher.kills = true;
+        stop_things(sim, node, true);
+    } else {
+        model_power_off(sim, node);
+        sim->node[node].reboots = true;
+        sim->node[node].off_ms = sim->now_ms;
+    }
     if (sim->on_trace != NULL) {
         sim->on_trace(sim->on_trace_arg, &trace);
     }
@@ -81,32 +135,25 @@ bool watcher_may_disarm(const struct sim *sim, int node)
             return false;
         }
     }
-    return !sim->node[node].share_cut && model_open(sim, SIM_NODE + node, SIM_SHARE);
+    return is_on_windows(sim, node) ||
+           (!sim->node[node].share_cut && model_open(sim, SIM_NODE + node, SIM_SHARE));
 }
 
 void watcher_run(struct sim *sim, int node)
 {
-    struct sim_node *at = &sim->node[node];
-    struct sim_watcher *w = &at->watcher;
+    struct sim_watcher *w = &sim->node[node].watcher;
 
     if (lease_end_ms(sim, node) <= sim->now_ms) {
-        watcher_reset_node(sim, node);
+        watcher_expire(sim, node);
     }
     if (w->stop_ms == 0 || w->stop_ms > sim->now_ms) {
         return;
     }
     if (!w->stopping) {
-        w->barred_ms = sim->now_ms;
         w->kill_ms = (sim->now_ms + lease_end_ms(sim, node)) / 2;
     }
-    w->stopping = true;
-    w->stop_ms = sim->now_ms + RETRY_MS;
-    for (int i = 0; i < at->n_things; i++) {
-        if (model_moves(sim, at->thing[i].name)) {
-            lifecycle_stop(sim, node, &at->thing[i], sim->now_ms >= w->kill_ms);
-        }
-    }
-    if (watcher_may_disarm(sim, node) && lifecycle_sync(sim, node)) {
+    stop_things(sim, node, w->kills || sim->now_ms >= w->kill_ms);
+    if (watcher_may_disarm(sim, node) && (is_on_windows(sim, node) || lifecycle_sync(sim, node))) {
         watcher_end(w);
     }
 }
@@ -156,6 +203,18 @@ static void fail_watcher_request(struct event *event, int16_t code)
     event->code = code;
 }
 
+/* The weaker form does not cover a watcher that has died, or a process that survives its kill, on a
+ * node that can't report that. */
+static bool is_uncovered(const struct sim *sim, int node)
+{
+    const struct sim_node *at = &sim->node[node];
+    bool reports = is_heard(sim, node) && !at->hung && !at->locked &&
+                   model_open(sim, sim->monitor, SIM_NODE + node);
+
+    return is_on_windows(sim, node) && at->on && !watcher_may_disarm(sim, node) &&
+           (at->watcher.died_unseen || (at->watcher.kills && !reports));
+}
+
 static void serve_standby(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
@@ -170,9 +229,10 @@ static void serve_standby(
     } else if (has_verb(request, "revoke")) {
         w->attempt = request->number > w->attempt ? request->number : w->attempt;
         event->applied = true;
-
     } else if (w->attempt < request->number) {
         fail_watcher_request(event, 3);
+    } else if (is_uncovered(sim, request->node)) {
+        sim->beyond_watcher = true;
     }
     snprintf(event->more->out, OUTPUT_MAX, "done");
 }
@@ -190,7 +250,7 @@ static void arm_watcher(struct sim *sim, struct event *event, const struct watch
         w->lease_ms = request->lease_ms;
         w->watchdog_ms = request->watchdog_ms;
         w->echoed_ms = w->share_ms = sim->now_ms;
-        w->stopping = false;
+        w->stopping = w->died_unseen = false;
     }
 }
 
@@ -212,7 +272,7 @@ static void serve_watcher(
         w->was_seen = true;
     }
     if (w->grant == 0) {
-        w->was_seen = false;
+        watcher_report_none(sim, event->node);
         snprintf(event->more->out, OUTPUT_MAX, "none");
     } else {
         snprintf(
@@ -246,6 +306,9 @@ uint64_t watcher_mix(uint64_t hash, const struct sim *sim, int node)
     }
     hash = digest_mix(
         hash, (uint64_t)((w->grant != 0) | (w->grant > w->attempt) << 1 | w->stopping << 2 |
-                         w->was_seen << 3 | (w->hung_ms != 0) << 4));
-    return w->grant == 0 || w->renews || left_ms < 0 ? hash : digest_mix(hash, (uint64_t)left_ms);
+                         w->was_seen << 3 | (w->hung_ms != 0) << 4 | w->kills << 5 |
+                         w->died_unseen << 6 | sim->beyond_watcher << 7));
+    return w->grant == 0 || w->renews || w->kills || left_ms < 0
+               ? hash
+               : digest_mix(hash, (uint64_t)left_ms);
 }

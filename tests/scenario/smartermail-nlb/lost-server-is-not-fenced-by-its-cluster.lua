@@ -3,7 +3,7 @@ return scenario "the cluster alone does not fence a lost server" {
     set { failback = false, fence = "hook", restarts = 0 },
     at(0, fence_fails()),
     at(60, cut("controller", "server01")),
-    expect.said "the server does not answer, and may still write",
+    expect.said "is not seen stopped, and may still write",
     expect.not_said "Stop-NlbClusterNode",
     expect.never "a move",
     expect.serves("server01", { from = 30, to = 600 }),

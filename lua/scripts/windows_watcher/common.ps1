@@ -1,0 +1,74 @@
+# Comes before the scripts that change the state of a watcher.
+# Follows state.ps1.
+
+# The task runs its script as SYSTEM. Unlike ProgramData, only administrators can create this folder.
+$folder = [IO.Path]::Combine($env:ProgramFiles, 'Baton')
+$scriptPath = [IO.Path]::Combine($folder, "watcher-$watcherName.ps1")
+$taskName = "Baton watcher $watcherName"
+$stampBase = [int64]1000000000000000
+
+# An empty value is removed.
+function Write-State($name, $value) {
+    $key = [Microsoft.Win32.Registry]::LocalMachine.OpenSubKey($keyName, $true)
+    if (-not $key) { return }
+    try {
+        if ("$value") { $key.SetValue($name, "$value") } else { $key.DeleteValue($name, $false) }
+    } finally {
+        $key.Close()
+    }
+}
+
+# Prints "none", or "armed|stopping GRANT STAMP AGE". AGE is the seconds since the share has renewed the lease.
+function Write-Report {
+    $held = Get-Grant
+    if (-not $held) { return 'none' }
+    $word = 'armed'
+    if (Read-State 'stopping') { $word = 'stopping' }
+    $renewed = [int64](Read-State 'share')
+    $now = Get-UptimeMs
+    "$word $held $($stampBase + $now) $([Math]::Floor(($now - $renewed) / 1000))"
+}
+
+# Runs the script block while no other request arms or disarms. The watcher itself never waits for this lock.
+function Invoke-Locked($block) {
+    $null = [IO.Directory]::CreateDirectory($folder)
+    $lockDeadline = (Get-UptimeMs) + 10000
+    $lock = $null
+    while (-not $lock) {
+        try {
+            $lock = [IO.File]::Create("$scriptPath.lock", 1, [IO.FileOptions]::DeleteOnClose)
+        } catch {
+            if ((Get-UptimeMs) -gt $lockDeadline) { throw }
+            Start-Sleep -Milliseconds 100
+        }
+    }
+    try { & $block } finally { $lock.Dispose() }
+}
+
+# Ends the watcher, also one that hangs. The process that renews on the share then ends by itself.
+function Stop-Watcher {
+    foreach ($name in 'grant', 'password') { Write-State $name '' }
+    $process = Find-Process (Read-State 'watcher')
+    if ($process) {
+        try { $process.Kill() } catch { if (-not $process.HasExited) { throw } }
+    }
+    foreach ($name in 'watcher', 'revoked', 'error', 'stopping') { Write-State $name '' }
+}
+
+function Remove-Watcher {
+    Stop-Watcher
+    if ([IO.File]::Exists($scriptPath)) {
+        Unregister-ScheduledTask -TaskName $taskName -Confirm:$false -ErrorAction SilentlyContinue
+        [IO.File]::Delete($scriptPath)
+    }
+}
+
+# Gives a watcher that runs the grant, if that is newer, and the stop list. False: no watcher runs.
+function Update-Watcher($grant, $stopList) {
+    $held = Get-Grant
+    if ($held -and ([int64]$grant -ge [int64]$held)) {
+        Write-State 'stop_list' $stopList
+        Write-State 'grant' $grant
+    }
+    [bool]$held
+}

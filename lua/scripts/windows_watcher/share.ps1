@@ -1,0 +1,44 @@
+# Defines Start-Renewal, which renews the lease on the share until the watcher ends. It runs in a process of its own,
+# because a call to a file server that is gone hangs for a minute.
+# Follows common.ps1.
+
+# The task has no login of the administrator. Without the share's own, it uses the computer's account.
+# The errors are as in node.ps1. A refused password is not tried again, so that the account is not locked.
+function Connect-Share {
+    $user = Read-State 'user'
+    if ((-not $user) -or $script:isLoginDone) { return }
+    $login = New-Object Net.NetworkCredential
+    $login.Password = Read-State 'password'
+    $login = New-Object Management.Automation.PSCredential $user, $login.SecurePassword
+    try {
+        $null = New-PSDrive -Name BatonShare -PSProvider FileSystem -Root (Read-State 'root') -Credential $login -Scope Global
+        $script:isLoginDone = $true
+    } catch {
+        $number = $_.Exception.GetBaseException().NativeErrorCode
+        $script:isLoginDone = @(86, 1219, 1326, 1327, 1328, 1329, 1330, 1331, 1909) -contains $number
+        if ($number -ne 1219) { throw }
+    }
+}
+
+# The file server itself answers the creation of a directory with a new name. A file would do too, but the SMB client
+# keeps a closed file open, and a standby could not remove it then.
+function Start-Renewal {
+    $watcher = Read-State 'watcher'
+    $last = $null
+    while (($held = Read-State 'grant') -and (Find-Process $watcher)) {
+        $alive = [IO.Path]::Combine((Read-State 'directory'), $held, 'alive')
+        $new = [IO.Path]::Combine($alive, "$([Guid]::NewGuid())")
+        try {
+            Connect-Share
+            $asked = Get-UptimeMs
+            $null = [IO.Directory]::CreateDirectory($new)
+            Write-State 'share' $asked
+            if ($last) { try { [IO.Directory]::Delete($last) } catch { } }
+            $last = $new
+        } catch {
+            Write-State 'error' ($_.Exception.GetBaseException().Message)
+            if ([IO.File]::Exists($alive)) { Write-State 'revoked' $held }
+        }
+        Start-Sleep -Milliseconds (200 * [int](Read-State 'lease'))
+    }
+}

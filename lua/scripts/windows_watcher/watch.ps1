@@ -1,0 +1,118 @@
+# The watcher: keeps a lease, or kills the resources. Its loop waits neither for the share nor for WMI.
+# Follows common.ps1 and share.ps1.
+$ErrorActionPreference = 'Stop'
+$ProgressPreference = 'SilentlyContinue'
+
+# A job runs the stop or the kill of one resource and then its status, again and again until that says "stopped". Each
+# has a runspace of its own, so one that hangs delays no other.
+function New-Job($action, $status) { @{ Shell = [PowerShell]::Create(); Action = $action; Status = $status } }
+
+function Start-Script($job, $phase, $script) {
+    $job.Shell.Commands.Clear()
+    $job.Shell.Streams.ClearStreams()
+    $job.Phase = $phase
+    $job.Call = $job.Shell.AddScript(('$ErrorActionPreference = ''Stop''; ' + $script), $true).BeginInvoke()
+}
+
+function Step-Job($job) {
+    if ($job.IsDone -or ($job.Call -and (-not $job.Call.IsCompleted))) { return }
+    $output = ''
+    try { if ($job.Call) { $output = "$($job.Shell.EndInvoke($job.Call) | Select-Object -Last 1)" } } catch { }
+    if ($job.Phase -eq 'action') {
+        Start-Script $job 'status' $job.Status
+    } elseif (($job.Phase -eq 'status') -and ($output -match '^stopped')) {
+        $job.IsDone = $true
+    } else {
+        Start-Script $job 'action' $job.Action
+    }
+}
+
+# A first status loads the modules, which would take seconds when the lease has ended.
+function Update-StopList {
+    $text = Read-State 'stop_list'
+    if ($text -ceq $script:stopList) { return }
+    $script:resources = @((ConvertFrom-Json $text).resources)
+    $script:kills = @($resources | ForEach-Object { New-Job $_.kill $_.status })
+    foreach ($job in $kills) { Start-Script $job 'load' $job.Status }
+    $script:stopList = $text
+}
+
+function Start-RenewalProcess {
+    $start = New-Object Diagnostics.ProcessStartInfo
+    $start.FileName = [Diagnostics.Process]::GetCurrentProcess().MainModule.FileName
+    $start.Arguments = "-NoProfile -NonInteractive -ExecutionPolicy RemoteSigned -File `"$scriptPath`" share"
+    $start.UseShellExecute = $false
+    [Diagnostics.Process]::Start($start)
+}
+
+# node.ps1 records a request before it looks for the bar. So a start is either refused, or its session is ended here.
+function Block-Start {
+    Write-State 'stopping' 'yes'
+    Write-State 'barred' (Get-UptimeMs)
+    $operations = [Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\BatonOperations')
+    if (-not $operations) { return }
+    foreach ($scope in $operations.GetSubKeyNames() -like "$watcherName@*") {
+        foreach ($entry in $operations.OpenSubKey($scope).GetValueNames() -notlike '* 0 0') {
+            $session = Find-Process $entry.Substring($entry.IndexOf(' ') + 1)
+            if ($session) { try { $session.Kill() } catch { } }
+        }
+    }
+}
+
+function Send-Heartbeat { Write-State 'good_until' ((Get-UptimeMs) + 1000 * [int](Read-State 'watchdog')) }
+
+# Stops the resources one after the other until the time $killAt, and then kills all at once.
+function Stop-Group($killAt) {
+    try { Block-Start } catch { }
+    foreach ($resource in $resources) {
+        if ((Get-UptimeMs) -ge $killAt) { break }
+        $job = New-Job $resource.stop $resource.status
+        while ((-not $job.IsDone) -and ((Get-UptimeMs) -lt $killAt)) {
+            Send-Heartbeat
+            Step-Job $job
+            Start-Sleep -Milliseconds 50
+        }
+    }
+    while ($kills | Where-Object { -not $_.IsDone }) {
+        Send-Heartbeat
+        foreach ($job in $kills) { Step-Job $job }
+        Start-Sleep -Milliseconds 50
+    }
+}
+
+# Returns why the resources were stopped; nothing if the watcher was disarmed. The controller relies on the first lease
+# only after it has seen the watcher, so a revocation comes later.
+function Watch-Lease {
+    $leaseMs = 1000 * [int](Read-State 'lease')
+    $began = Get-UptimeMs
+    $since = $began
+    $renewal = $null
+    while ($held = Read-State 'grant') {
+        $now = Get-UptimeMs
+        foreach ($source in 'controller', 'share') { $since = [Math]::Max($since, [int64](Read-State $source)) }
+        if ($now -ge $since + $leaseMs) {
+            Stop-Group $now
+            return 'neither the controller nor the share has renewed the lease'
+        }
+        if ((Read-State 'revoked') -eq $held) {
+            Stop-Group (($now + $since + $leaseMs) / 2)
+            return 'the controller has revoked the grant'
+        }
+        if (($held.Length -eq 16) -and ($now -gt $began + 60000)) { return }  # a trial that was abandoned
+        Send-Heartbeat
+        try { Update-StopList } catch { }
+        try { if ((-not $renewal) -or $renewal.HasExited) { $renewal = Start-RenewalProcess } } catch { }
+        Start-Sleep -Milliseconds 200
+    }
+}
+
+if ($args -contains 'share') { Start-Renewal; exit 0 }
+if ((-not (Read-State 'grant')) -or (Find-Process (Read-State 'watcher'))) { exit 0 }
+Update-StopList
+Write-State 'watcher' "$PID $([Diagnostics.Process]::GetCurrentProcess().StartTime.ToFileTime())"
+$reason = Watch-Lease
+if ($reason) {
+    foreach ($name in 'password', 'grant') { Write-State $name '' }
+    try { [Diagnostics.EventLog]::WriteEntry('Application', "Baton has stopped ${watcherName}: $reason", 'Warning') } catch { }
+}
+[Environment]::Exit(0)  # A runspace may still hang.

@@ -1,0 +1,11 @@
+return scenario "a node with a slow clock kills its resources before the other one starts, and is not reset" {
+    set { failback = false },
+    at(10, drift_clock("server01", -45000)),
+    at(60, cut("controller", "server01")),
+    at(63.6, cut("share", "server01")),
+    at(200, mend("controller", "server01"), mend("share", "server01")),
+    expect.said { "the watcher kills the resources of server01", "server02 is granted the baton" },
+    expect.serves("server02", { from = 110, to = 300 }),
+    expect.standby("server01", { by = 280 }),
+    expect.not_said "the watcher resets",
+}
