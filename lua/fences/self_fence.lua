@@ -256,7 +256,7 @@ function SelfFence:describe(node)
     elseif self.nodes[node].survives then
         return false, UNKILLABLE
     elseif lease and lease.is_armed then
-        return true, lease.is_revoked and "revoked" or "armed"
+        return true, lease.is_revoked and "revoked" or "armed", lease.is_revoked and 0 or lease.seconds
     elseif self.nodes[node].refusal then
         return false, self.nodes[node].refusal
     end
@@ -268,6 +268,7 @@ end
 ---@param node Node
 ---@return boolean? armed  also true if no watcher is needed
 ---@return string detail
+---@return integer? seconds  of the lease, if the active node is armed
 function SelfFence:maintain(node)
     local record, lease, state = self.list:start_record(), self:lease_of(node), self.nodes[node]
     local operation = record.host.operation_on(node)

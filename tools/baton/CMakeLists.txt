@@ -10,6 +10,8 @@ target_link_libraries(baton_commands PUBLIC baton_cli PkgConfig::SMARTCOLS)
 target_compile_definitions(baton_commands PRIVATE BATON_LUA_DIRECTORY="${CMAKE_INSTALL_FULL_DATADIR}/baton/lua")
 embed(install/new_ssh.c BATON_NEW_SERVER_SH install/new_server.sh)
 embed(install/new_ssh.c BATON_NEW_ASKPASS_SH install/new_askpass.sh)
+embed(install/new_fence.c BATON_WATCHER_COMMON_SH ../../lua/scripts/watcher/common.sh)
+embed(install/new_fence.c BATON_WATCHER_ARM_SH ../../lua/scripts/watcher/arm.sh)
 embed(verify/report/report_html.c BATON_REPORT_CSS verify/report/report.css)
 
 add_executable(baton cli/main.c commands.c run_migrate.c)

@@ -63,6 +63,7 @@ start_watcher() {
 
 umask 022
 check_node
+[ -n "$grant" ] || { check_share && echo "$server"; exit; } # `baton new` only checks.
 if [ ${#grant} = 16 ]; then
     check_share && create_grant && echo "trial $server"
     exit

@@ -76,6 +76,11 @@ check "an address of another network" refuses 2 "in no network" "${flags[@]}" --
 check "--dry-run says the plan" refuses 0 "disable redis-server.service at boot on server02" "${flags[@]}" --dry-run --yes
 check "nothing is done without --yes" refuses 2 --yes "${flags[@]}"
 check "a directory that is not shared: all is taken back" refuses 1 "same share" "${flags[@]}" --share /opt --yes
+check "self-fencing needs a share" refuses 1 "the group has no share" "${flags[@]}" --fence self --yes
+check "... and is refused in a container" refuses 1 "server01: the node has no kernel of its own" "${flags[@]}" \
+    --share "$LAB_SHARE" --fence self --yes
+check "... where it is not offered" refuses 0 "Self-fencing is not possible" "${flags[@]}" --share "$LAB_SHARE" --dry-run
+check "another fence" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence ipmi --yes
 
 # `systemctl disable` runs this generator, which holds it until the signal has been sent.
 lab_write server02 /etc/systemd/system-generators/hold 755 <<'END'
@@ -96,6 +101,7 @@ process=$(lab_on server01 systemctl show -p MainPID redis-server)
 check "--yes takes nothing over" refuses 2 --take-over "${flags[@]}" --yes
 check "a port that does not answer" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes
 require "--take-over does" ends 0 "redis-server is guarded" "${flags[@]}" --share "$LAB_SHARE" --take-over --yes
+check "... it says that there is no fence" grep -F "The group has no fence" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 check "... by the same process" test "$(lab_on server01 systemctl show -p MainPID redis-server)" = "$process"
 check "... the unit is disabled" not lab_on server02 systemctl is-enabled redis-server

@@ -103,6 +103,8 @@ const struct option_row option_rows[] = {
     {"new", "port", TEXT(port, "N"), "the TCP port to probe, or none"},
     {"new", "address", TEXT(address, "IP"), "the floating address for clients, or none"},
     {"new", "share", TEXT(share, "DIRECTORY"), "the shared directory with the data, or none"},
+    {"new", "fence", TEXT(fence, "self|none"),
+     "self: a server that is cut off resets itself (none)"},
     {"new", "take-over", FLAG(take_over), "Baton may take over a service that runs"},
     {"new", "yes", FLAG(yes), "accept the plan; it does not answer for --take-over"},
     {"new", "dry-run", FLAG(dry_run), "print the plan, and change nothing"},

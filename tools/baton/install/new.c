@@ -122,6 +122,9 @@ static void print_plan(const struct wizard *wizard)
         out, "  - %s %s on %s%s%s\n", server->runs ? "take over the running" : "start",
         wizard->unit, server->name, wizard->floating[0] != '\0' ? ", with the address " : "",
         wizard->floating);
+    if (wizard->self_fencing) {
+        fprintf(out, "  - let the active server RESET itself if it loses batond and the share\n");
+    }
     if (server != wizard->server) {
         fprintf(out, "  - move it to the preferred %s after 10 minutes\n", wizard->server[0].name);
     }
@@ -299,19 +302,30 @@ static bool start_batond(struct wizard *wizard, const struct args *args)
                output.complaint, wizard->file);
 }
 
-/* An owner counts as fit while its address is not probed yet, though clients may not reach it. */
-static bool lacks_address(const json_t *node)
+/* NULL if the node has no such probe. */
+static const json_t *find_probe(const json_t *node, const char *name)
 {
     const json_t *probe;
     size_t i;
 
     json_array_foreach(json_object_get(node, "probes"), i, probe)
     {
-        if (strcmp(text_at(probe, "name"), "floating") == 0) {
-            return strcmp(text_at(probe, "status"), "ok") != 0;
+        if (strcmp(text_at(probe, "name"), name) == 0) {
+            return probe;
         }
     }
-    return false;
+    return NULL;
+}
+
+/* An active node counts as healthy before its address is probed and its watcher is armed. The
+ * value of the probe "watcher" is the length of the lease that the node holds. */
+static bool is_serving(const json_t *node)
+{
+    const json_t *address = find_probe(node, "floating"), *watcher = find_probe(node, "watcher");
+
+    return strcmp(text_at(node, "state"), "Active") == 0 &&
+           (address == NULL || strcmp(text_at(address, "status"), "ok") == 0) &&
+           (watcher == NULL || json_number_value(json_object_get(watcher, "value")) > 0);
 }
 
 /* One server serves, and each other could take over. */
@@ -326,7 +340,7 @@ static bool is_guarded(const json_t *status)
         if (strcmp(text_at(node, "healthy"), "yes") != 0) {
             return false;
         }
-        served = served || (strcmp(text_at(node, "state"), "Active") == 0 && !lacks_address(node));
+        served = served || is_serving(node);
     }
     return served && !json_is_object(json_object_get(group, "move"));
 }
@@ -375,11 +389,9 @@ static bool start_guarding(struct wizard *wizard)
     ok = start_batond(wizard, &args) && await_service(wizard, &args);
     if (ok) {
         fprintf(
-            wizard->out,
-            "\n%s is guarded. Try a move there and back: baton drill %s --wait\n"
-            "If a server goes silent, Baton waits for you, or for a fence: see "
-            "baton-any-service(7).\n",
+            wizard->out, "\n%s is guarded. Try a move there and back: baton drill %s --wait\n",
             wizard->group, wizard->group);
+        new_print_fencing(wizard);
     }
     return ok;
 }

@@ -3,6 +3,7 @@
  *   new.c            the order of things: the plan, the changes, the start
  *   new_questions.c  the questions, and what makes an answer wrong
  *   new_address.c    where the floating address belongs
+ *   new_fence.c      whether self-fencing is possible, and what is said about fences
  *   new_server.c     what is looked at and changed on a server
  *   new_ssh.c        host keys, logins and sudo, by OpenSSH's own programs
  *   new_config.c     the files on this machine
@@ -19,7 +20,7 @@
 #include <netinet/in.h>
 #include <signal.h>
 
-#define NEW_NONE        "none" /* The answer for no port, address or share. */
+#define NEW_NONE        "none" /* The answer for no port, address, share or fence. */
 #define NEW_WORD_SIZE   256
 #define NEW_OUTPUT_SIZE 65536
 
@@ -49,7 +50,7 @@ struct wizard {
     char user[NEW_WORD_SIZE], unit[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
     char floating[INET6_ADDRSTRLEN], interface[32]; /* Empty without a floating address. */
     int prefix, port;                               /* Port 0: the unit's state is probed. */
-    bool share_mounted;
+    bool share_mounted, self_fencing;
 
     char *key, *public_key, *known_hosts, *draft; /* Paths beside the configuration. */
     bool key_made, known_hosts_made;
@@ -75,13 +76,24 @@ char *new_ask_password(struct wizard *wizard, const char *question);
 bool new_has_ip(const struct new_server *server, const char *ip);
 bool new_take_address(struct wizard *wizard, const char *answer);
 
+/* ---- new_fence.c ---- */
+
+bool new_take_fence(struct wizard *wizard, const char *answer);
+/* Prints advice, and offers self-fencing with its price if the servers can do it. If they can't and
+ * --fence asks for it, that is an error. */
+bool new_offer_fence(struct wizard *wizard, bool *offered);
+/* Prints what the new group does if its active server does not answer. */
+void new_print_fencing(const struct wizard *wizard);
+
 /* ---- new_server.c ---- */
 
 bool new_look_at_server(struct wizard *wizard, struct new_server *server);
 bool new_look_at_unit(struct wizard *wizard, struct new_server *server, const char *unit);
 bool new_look_at_address(struct wizard *wizard, struct new_server *server);
 bool new_look_at_share(struct wizard *wizard, struct new_server *server, const char *path);
-/* What these four found, by its kind; NULL after the last. */
+/* `script` has the watcher's own checks. */
+bool new_look_at_fencing(struct wizard *wizard, struct new_server *server, const char *script);
+/* What these five found, by its kind; NULL after the last. */
 const char *new_fact(const struct new_server *server, const char *kind, size_t index);
 bool new_has_fact(const struct new_server *server, const char *kind, const char *text);
 

@@ -105,6 +105,9 @@ void new_print_group(const struct wizard *wizard, FILE *out)
     if (wizard->share[0] != '\0') {
         print_escaped(out, "    <share path=\"", wizard->share, "\"/>\n");
     }
+    if (wizard->self_fencing) {
+        fprintf(out, "    <fence kind=\"self\"/>\n");
+    }
     if (!wizard->share_mounted) {
         fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
     }

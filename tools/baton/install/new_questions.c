@@ -420,6 +420,21 @@ static bool take_share(struct wizard *wizard, const char *answer)
     return true;
 }
 
+/* Self-fencing resets machines, so neither Enter nor --yes turns it on. */
+static bool ask_fence(struct wizard *wizard)
+{
+    struct question fence = {"Turn self-fencing on (y or n)?",
+                             "--fence",
+                             wizard->args->fence,
+                             "n",
+                             NEW_NONE,
+                             new_take_fence};
+    bool offered = false;
+
+    return (fence.given == NULL || new_take_fence(wizard, fence.given)) &&
+           new_offer_fence(wizard, &offered) && (!offered || ask_question(wizard, &fence));
+}
+
 static bool take_group(struct wizard *wizard, const char *answer)
 {
     text_copy(wizard->group, sizeof wizard->group, answer);
@@ -465,5 +480,5 @@ bool new_ask_all(struct wizard *wizard)
         share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
     }
     snprintf(name, sizeof name, "%.*s", (int)strcspn(wizard->unit, ".@:\\"), wizard->unit);
-    return ask_question(wizard, &share) && ask_question(wizard, &group);
+    return ask_question(wizard, &share) && ask_fence(wizard) && ask_question(wizard, &group);
 }

@@ -57,6 +57,11 @@ bool new_look_at_share(struct wizard *wizard, struct new_server *server, const c
     return gather(wizard, server, "use the shared directory", "report_share", path, "");
 }
 
+bool new_look_at_fencing(struct wizard *wizard, struct new_server *server, const char *script)
+{
+    return gather(wizard, server, "check self-fencing", "report_fencing", wizard->share, script);
+}
+
 const char *new_fact(const struct new_server *server, const char *kind, size_t index)
 {
     return json_string_value(json_array_get(json_object_get(server->facts, kind), index));

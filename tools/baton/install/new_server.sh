@@ -18,6 +18,7 @@ report_listeners() {
 report_server() {
     command -v systemctl >/dev/null || { echo 'it has no systemd' >&2; exit 1; }
     echo "name $(uname -n | cut -d. -f1)"
+    systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
     report_listeners
     for known in redis-server:6379 mariadb:3306 mysql:3306 nginx:80 apache2:80 slapd:389; do
         unit=${known%:*}.service
@@ -56,6 +57,15 @@ report_address() {
 report_share() {
     [ -d "$1" ] || { echo "$1 is no directory" >&2; exit 1; }
     ! mountpoint -q "$1" || echo 'mounted yes'
+}
+
+# report_fencing SHARE SCRIPT. The script is the one that arms the watcher; without a grant it changes nothing.
+report_fencing() {
+    if answer=$(sh -c "$2" sh '' '' '' '' '' '' "$1" 2>&1 </dev/null); then
+        echo "file-server $answer"
+    else
+        printf 'obstacle %s\n' "$(printf '%s\n' "$answer" | tail -n 1)"
+    fi
 }
 
 # The file may lack its last newline, and the key must not join another's line.

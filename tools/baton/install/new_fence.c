@@ -1,0 +1,136 @@
+/* What `baton new` finds out and says about fences. */
+#include "new.h"
+
+#include "base/embed.h"
+#include "base/text.h"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The watcher's own checks, so that nothing is offered that the watcher would refuse. */
+EMBED_TEXT(new_watcher_common_sh, BATON_WATCHER_COMMON_SH);
+EMBED_TEXT(new_watcher_arm_sh, BATON_WATCHER_ARM_SH);
+
+static bool is_own_address(const char *ip)
+{
+    struct ifaddrs *all = NULL;
+    bool found = false;
+
+    getifaddrs(&all);
+    for (const struct ifaddrs *one = all; one != NULL && !found; one = one->ifa_next) {
+        char text[NI_MAXHOST];
+
+        found = one->ifa_addr != NULL &&
+                getnameinfo(
+                    one->ifa_addr,
+                    one->ifa_addr->sa_family == AF_INET ? sizeof(struct sockaddr_in)
+                                                        : sizeof(struct sockaddr_in6),
+                    text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
+                strcmp(text, ip) == 0;
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+/* `obstacle` is empty if self-fencing is possible. */
+static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
+{
+    char *script = text_format("%s%s", new_watcher_common_sh, new_watcher_arm_sh);
+    bool ok = true;
+
+    text_copy(obstacle, size, wizard->share[0] == '\0' ? "the group has no share" : "");
+    for (int i = 0; ok && obstacle[0] == '\0' && i < wizard->n_servers; i++) {
+        struct new_server *server = &wizard->server[i];
+        const char *refusal, *file_server;
+
+        ok = new_look_at_fencing(wizard, server, script);
+        refusal = new_fact(server, "obstacle", 0);
+        file_server = new_fact(server, "file-server", 0);
+        if (refusal != NULL) {
+            snprintf(obstacle, size, "%s: %s", server->name, refusal);
+        } else if (file_server != NULL && is_own_address(file_server)) {
+            text_copy(obstacle, size, "the controller's machine serves the share");
+        }
+    }
+    free(script);
+    return ok;
+}
+
+static void recommend_hypervisor(const struct wizard *wizard)
+{
+    for (int i = 0; i < wizard->n_servers; i++) {
+        const char *hypervisor = new_fact(&wizard->server[i], "hypervisor", 0);
+
+        if (hypervisor != NULL) {
+            fprintf(
+                wizard->out,
+                "%s is a virtual machine (%s), which may be paused and then write again. "
+                "Recommended: add the hypervisor's fence as the first level, <fence kind=\"%s\">; "
+                "see baton-fencing(7).\n",
+                wizard->server[i].name, hypervisor,
+                strcmp(hypervisor, "microsoft") == 0 ? "hyper-v" : "agent");
+            return;
+        }
+    }
+}
+
+bool new_take_fence(struct wizard *wizard, const char *answer)
+{
+    wizard->self_fencing = strcmp(answer, "self") == 0 || strcasecmp(answer, "y") == 0 ||
+                           strcasecmp(answer, "yes") == 0;
+    return wizard->self_fencing || strcmp(answer, NEW_NONE) == 0 || strcasecmp(answer, "n") == 0 ||
+           strcasecmp(answer, "no") == 0 ||
+           new_fail(
+               wizard, BATON_INVALID,
+               "%s is not an answer here: give self (or y) or " NEW_NONE " (or n). Other fences "
+               "are added to the configuration: see baton-fencing(7)",
+               answer);
+}
+
+bool new_offer_fence(struct wizard *wizard, bool *offered)
+{
+    char obstacle[2 * NEW_WORD_SIZE];
+
+    recommend_hypervisor(wizard);
+    if (!wizard->self_fencing && (wizard->args->fence != NULL || wizard->share[0] == '\0')) {
+        return true;
+    }
+    if (!find_obstacle(wizard, obstacle, sizeof obstacle)) {
+        return false;
+    }
+    *offered = obstacle[0] == '\0';
+    if (*offered) {
+        fprintf(
+            wizard->out,
+            "With self-fencing (--fence self) the standby replaces a dead server without a "
+            "person.\n"
+            "The price: the active server resets itself, as in a power cut, when it has reached "
+            "neither batond nor the share for 20 seconds.\n");
+    } else if (wizard->self_fencing) {
+        return new_fail(
+            wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",
+            obstacle);
+    } else {
+        fprintf(wizard->out, "Self-fencing is not possible: %s.\n", obstacle);
+    }
+    return true;
+}
+
+void new_print_fencing(const struct wizard *wizard)
+{
+    if (wizard->self_fencing) {
+        fprintf(
+            wizard->out,
+            "Self-fencing is armed: if the active server dies, the standby takes over by itself.\n"
+            "Before work on the network, disarm it: baton pause %s. See baton-fencing(7).\n",
+            wizard->group);
+    } else {
+        fprintf(
+            wizard->out,
+            "The group has no fence: if the active server goes silent, the standby does not take "
+            "over until that server answers again, or you run baton confirm-stopped. See "
+            "baton-fencing(7).\n");
+    }
+}
