@@ -43,9 +43,10 @@ struct site_element {
     const char *tag; /* "unit" */
     const char *file;
     int line;
-    int n_attributes, n_settings;
+    int n_attributes, n_settings, n_hosts;
     const struct world_pair *attribute;
     const struct world_pair *setting; /* its <set> children; "NODE/NAME" with node= */
+    const struct world_pair *host;    /* name and address of each <host> of a <fence> */
 };
 
 struct site {

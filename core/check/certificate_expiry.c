@@ -279,6 +279,9 @@ int certificate_expiry_ask(
             survey_winrm(&survey, &group->node[i]);
         }
     }
+    for (int i = 0; i < group->n_hosts; i++) {
+        survey_winrm(&survey, &group->host[i]);
+    }
     word->ends_ms = survey.ends_ms;
     if (survey.first != NULL && survey.ends_ms - survey.now_ms <= WARN_MS) {
         say_soon(&survey, word);

@@ -149,12 +149,35 @@ static void check_addresses(const struct config_group *group, struct report *rep
     }
 }
 
+/* Requests find a node or a host by its name. */
+static void check_hosts(const struct config_group *group, struct report *report)
+{
+    for (int i = 0; i < group->n_hosts; i++) {
+        const struct config_node *host = &group->host[i];
+        bool taken = false;
+
+        for (int j = 0; j < i; j++) {
+            taken = taken || equal(group->host[j].name, host->name);
+        }
+        for (int j = 0; j < group->n_nodes; j++) {
+            taken = taken || equal(group->node[j].name, host->name);
+        }
+        if (taken) {
+            report_add(
+                report, BATON_INVALID, group->file, host->line,
+                "<host> \"%s\": a node or another host of the group has this name: rename one",
+                host->name);
+        }
+    }
+}
+
 static void check_group(const struct config_group *group, struct report *report)
 {
     int i, j, locals = 0;
 
     check_addresses(group, report);
     check_all_asked(group, report);
+    check_hosts(group, report);
     for (i = 0; i < group->n_nodes; i++) {
         const struct config_node *node = &group->node[i];
 

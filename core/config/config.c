@@ -108,6 +108,10 @@ static void group_fini(struct config_group *group)
     for (i = 0; i < group->n_nodes; i++) {
         node_fini(&group->node[i]);
     }
+    for (i = 0; i < group->n_hosts; i++) {
+        node_fini(&group->host[i]);
+    }
+    free(group->host);
     resources_free(group);
     for (i = 0; i < group->n_witnesses; i++) {
         free(group->witness[i]);
@@ -175,7 +179,12 @@ const struct config_node *config_find_node(const struct config_group *group, con
 {
     int index = group != NULL && name != NULL ? names_find(NODES_OF(group), name) : -1;
 
-    return index >= 0 ? &group->node[index] : NULL;
+    if (index >= 0) {
+        return &group->node[index];
+    }
+    index = group != NULL && name != NULL ? names_find(NAMES_OF(group->host, group->n_hosts), name)
+                                          : -1;
+    return index >= 0 ? &group->host[index] : NULL;
 }
 
 bool config_uses_sudo(const struct config_group *group, const struct config_node *node)

@@ -102,6 +102,9 @@ struct config_group {
     struct site_origin *origin; /* one for each of `param` */
     int n_nodes;                /* in order of priority, then of the file */
     struct config_node node[GROUP_NODES_MAX];
+    int n_hosts;
+    struct config_node
+        *host;    /* the <host>s of all its fences: they run commands, and never serve */
     bool ask;     /* failover="ask" */
     bool enabled; /* IsEnabled of a failoverConfig.xml, where one is named */
     int self;     /* among peers: which of the nodes this is, or GROUP_NOBODY: the group is none
@@ -262,7 +265,7 @@ static inline bool config_node_can_sudo(const struct config_node *node)
 /* Do they, by the group's setting `sudo`? */
 bool config_uses_sudo(const struct config_group *group, const struct config_node *node);
 
-/* By name; NULL if there is none, or if an argument is NULL. */
+/* By name; NULL if there is none, or if an argument is NULL. A fence's host counts as a node. */
 const struct config_group *config_find_group(const struct config *config, const char *name);
 const struct config_node *config_find_node(const struct config_group *group, const char *name);
 

@@ -22,6 +22,7 @@
 #define GROUPS_MAX       40000
 #define SECRETS_MAX      64
 #define PARAMS_MAX       64
+#define HOSTS_MAX        64
 
 /* ---- A node ---- */
 
@@ -82,6 +83,41 @@ static void read_node(const struct reader *r, const xmlNode *node, struct config
             r->report, BATON_INVALID, r->file, to->line,
             "<node> \"%s\" needs one way to reach it, <ssh/>, <winrm/> or <local/>, and has %s",
             to->name != NULL ? to->name : "?", transports == 0 ? "none" : "more than one");
+    }
+}
+
+/* ---- A fence ---- */
+
+static void read_host(const struct reader *r, const xmlNode *node, struct config_group *group)
+{
+    struct config_node *to,
+        *more = attribute_room(r, node, group->host, group->n_hosts, HOSTS_MAX, sizeof *more);
+
+    if (more == NULL) {
+        return;
+    }
+    group->host = more;
+    to = &group->host[group->n_hosts++];
+    to->line = xml_line(node);
+    to->name = attribute_checked(r, node, "name", value_name);
+    to->address = attribute_checked(r, node, "address", value_address);
+    to->transport = CONFIG_WINRM;
+    for (const xmlNode *child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "winrm")) {
+            winrm_read(r, child, to);
+        }
+    }
+}
+
+static void read_fence(const struct reader *r, const xmlNode *node, struct config_group *group)
+{
+    resources_read_element(r, node, &group->fence, &group->n_fences);
+    for (const xmlNode *child = attribute_next_element(node->children); child != NULL;
+         child = attribute_next_element(child->next)) {
+        if (attribute_element_is(child, "host")) {
+            read_host(r, child, group);
+        }
     }
 }
 
@@ -226,7 +262,7 @@ static void read_group_child(
     } else if (attribute_element_is(node, "require")) {
         resources_read_element(r, node, &group->requirement, &group->n_requirements);
     } else if (attribute_element_is(node, "fence")) {
-        resources_read_element(r, node, &group->fence, &group->n_fences);
+        read_fence(r, node, group);
     } else if (attribute_element_is(node, "share")) {
         read_share(r, node, group);
     } else if (attribute_element_is(node, "marks")) {

@@ -86,6 +86,10 @@ static void read_element(
          child = attribute_next_element(child->next)) {
         if (attribute_element_is(child, "set")) {
             read_setting(r, child, element);
+        } else if (attribute_element_is(child, "host")) {
+            add_pair(
+                r, child, &element->host, &element->n_hosts, xml_attribute(child, "name"),
+                xml_attribute(child, "address"));
         }
     }
 }
@@ -224,6 +228,7 @@ static void free_elements(struct site_element *element, int count)
         free_const(element[i].file);
         free_pairs(element[i].attribute, element[i].n_attributes);
         free_pairs(element[i].setting, element[i].n_settings);
+        free_pairs(element[i].host, element[i].n_hosts);
     }
     free(element);
 }

@@ -35,7 +35,7 @@ static char *take_fingerprint(const struct reader *r, const xmlNode *node)
     return text;
 }
 
-static void check_auth(const struct reader *r, const struct config_node *node, const char *name)
+static void check_auth(const struct reader *r, const struct config_node *node, const xmlChar *tag)
 {
     const char *wrong = NULL;
 
@@ -52,8 +52,8 @@ static void check_auth(const struct reader *r, const struct config_node *node, c
     }
     if (wrong != NULL) {
         report_add(
-            r->report, BATON_INVALID, r->file, node->line, "<winrm> of node \"%s\": %s", name,
-            wrong);
+            r->report, BATON_INVALID, r->file, node->line, "<winrm> of %s \"%s\": %s",
+            (const char *)tag, node->name != NULL ? node->name : "?", wrong);
     }
 }
 
@@ -88,7 +88,7 @@ void winrm_read(const struct reader *r, const xmlNode *node, struct config_node 
     attribute_replace(&to->winrm.fingerprint, take_fingerprint(r, node));
     to->winrm.scheme = scheme_of(to);
     attribute_replace(&to->winrm.host, attribute_checked(r, node, "host", value_host));
-    check_auth(r, to, to->name != NULL ? to->name : "?");
+    check_auth(r, to, node->parent->name);
 }
 
 static bool has_secret(const struct config *config, const char *name)
@@ -145,6 +145,13 @@ void winrm_check(const struct config *config, struct report *report)
             check_secret(
                 config, report, config->group[g].file, node->line, "<winrm> of node", node->name,
                 node->winrm.secret);
+        }
+        for (int h = 0; h < config->group[g].n_hosts; h++) {
+            const struct config_node *host = &config->group[g].host[h];
+
+            check_secret(
+                config, report, config->group[g].file, host->line, "<winrm> of host", host->name,
+                host->winrm.secret);
         }
     }
 }

@@ -225,7 +225,9 @@ struct world_request {
             const char *asks;        /* likewise */
         } http;
         struct {
-            const char *node;        /* NULL: on the controller itself */
+            const char *node; /* NULL: on `host`, or on the controller itself */
+            const char *host; /* NULL, or the name of a <host> of a fence. The simulated world has
+                                 no such machine, and runs the command on the controller */
             const char *const *argv; /* ends with NULL; no shell interprets the words */
             /* Further environment variables. The value in `secret` is the name of a configured
              * secret, which is replaced by stars in the output. */
@@ -334,8 +336,12 @@ static inline const char *world_asks(const struct world_request *request)
 /* The name of the node on which the request is carried out; NULL: it names none. Among peers a
  * world carries out no request for another node: the result is WORLD_UNKNOWN, with this detail. */
 #define WORLD_OTHER_PEER "not run: with <peers>, Baton acts only on its own node"
+/* The name of the node, or of a fence's host, that carries out the request; NULL: neither does. */
 static inline const char *world_node(const struct world_request *request)
 {
+    if (request->kind == WORLD_EXEC && request->u.exec.host != NULL) {
+        return request->u.exec.host;
+    }
     return request->kind == WORLD_EXEC            ? request->u.exec.node
            : request->kind == WORLD_ADDRESS       ? request->u.address.node
            : request->kind == WORLD_FENCING_TOKEN ? request->u.fencing_token.node

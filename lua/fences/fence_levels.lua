@@ -1,6 +1,7 @@
 --- The fence levels of a group: those of its policy, then one for each <fence> of the configuration.
 --
 -- A kind of fence is the module fence_KIND, with the function `from_xml(element, list)`, which returns a Fence.
+-- It sets `takes_hosts` if its element may have a <host>.
 
 local resource = require "resource"
 
@@ -9,6 +10,7 @@ local fence_levels = {}
 ---@class FenceElement
 ---@field attributes table<string, string>
 ---@field settings table<string, string>  of its <set>s; one for a single node has the key "NODE/NAME"
+---@field hosts table<string, string>     the address of each <host>, by its name
 ---@field where string
 ---@field number integer  its place among the group's fences
 
@@ -22,7 +24,8 @@ local fence_levels = {}
 local function parse_setting(text)
     local elements = {}
     for kind, rest in (text == "none" and "" or tostring(text)):gmatch "([^%s,]+)([^,]*)" do
-        local element = { tag = "fence", attributes = { kind = kind }, settings = {}, where = "the setting fence" }
+        local element = { tag = "fence", attributes = { kind = kind }, settings = {}, hosts = {},
+            where = "the setting fence" }
         for name, value in rest:gmatch "([^%s=]+)=(%S*)" do
             element[name:find "/" and "settings" or "attributes"][name] = value
         end
@@ -93,6 +96,8 @@ local function read_element(element, list)
         fence_levels.fail(element, "there is no such kind; see baton-fencing(7)%s", found and "" or ": " .. kind)
     elseif group.peers then
         fence_levels.fail(element, "peers fence themselves by their lease: remove the element; see baton-peers(7)")
+    elseif next(element.hosts) and not kind.takes_hosts then
+        fence_levels.fail(element, "it takes no <host>")
     end
     return kind.from_xml(element, list)
 end

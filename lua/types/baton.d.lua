@@ -78,6 +78,7 @@ function Node:exec(request) end
 ---@field tag string                        "unit"
 ---@field attributes table<string, string>
 ---@field settings table<string, string>    its <set> children
+---@field hosts table<string, string>       the address of each <host> of a <fence>, by its name
 ---@field where string                      "FILE:LINE", for error messages
 
 --- The group. Name, floating … witnesses are known while the policy is loaded; the rest only
@@ -490,6 +491,7 @@ function from_base64(text) end
 ---@class ExecRequest
 ---@field command string[]    words, never a line; no shell interprets them
 ---@field node? Node          nil: on the controller
+---@field host? string        instead of `node`: the name of a <host> of one of the group's fences
 ---@field input? string       on standard input
 ---@field env? table<string, string>      environment variables
 ---@field secrets? table<string, string>  more of them; each value is the name of a <secret>, masked in the output

@@ -113,6 +113,7 @@ end
 local tools = { throw = throw, trouble = trouble, note = note }
 require("services").add_to(cmdlets, tools)
 require("addresses").add_to(cmdlets, tools)
+require("hyper_v").add_to(cmdlets, tools)
 require("iis").add_to(cmdlets, tools)
 require("nlb").add_to(cmdlets, tools)
 return require("facts").add_to(cmdlets)

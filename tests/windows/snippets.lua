@@ -70,6 +70,15 @@ local made = {
             end
         end
     end,
+    power_switch = function(_, m)
+        local switch = { name = "switch", timeout = 9, is_on = function() return false end }
+        return m.new({ attributes = { ["power-on"] = "false" }, number = 1, where = "" }, {}, switch).checks[1].run
+    end,
+    fence_hyper_v = function(_, m)
+        local element = { attributes = { kind = "hyper-v" }, hosts = { hv01 = "10.9.0.11" }, number = 1, where = "",
+            settings = { ["server01/vm"] = HOSTILE } }
+        return function(node) return m.from_xml(element, {})[1].run(node) end
+    end,
     windows_login = function(_, m) return m.enter end,
     copies = all_of_copies,
     windows_copies = all_of_copies,

@@ -434,13 +434,15 @@ static void push_elements(lua_State *L, const struct site_element *element, int 
 {
     lua_createtable(L, count, 0);
     for (int i = 0; i < count; i++) {
-        lua_createtable(L, 0, 4);
+        lua_createtable(L, 0, 5);
         lua_pushstring(L, element[i].tag);
         lua_setfield(L, -2, "tag");
         push_pairs(L, element[i].attribute, element[i].n_attributes);
         lua_setfield(L, -2, "attributes");
         push_pairs(L, element[i].setting, element[i].n_settings);
         lua_setfield(L, -2, "settings");
+        push_pairs(L, element[i].host, element[i].n_hosts);
+        lua_setfield(L, -2, "hosts");
         lua_pushfstring(L, "%s:%d", element[i].file, element[i].line);
         lua_setfield(L, -2, "where");
         lua_rawseti(L, -2, i + 1);

@@ -289,6 +289,23 @@ static const char *node_name(lua_State *L, int index)
     return node != GROUP_NOBODY ? site->node[node].name : NULL;
 }
 
+/* The <host> of a fence that the request is for, or NULL. */
+static const char *host_name(lua_State *L, int index)
+{
+    const struct site *site = host_policy(L)->site;
+    const char *name = text(L, index, "host", NULL);
+
+    for (int i = 0; name != NULL && i < site->n_fences; i++) {
+        if (names_find(NAMES_OF(site->fence[i].host, site->fence[i].n_hosts), name) >= 0) {
+            return name;
+        }
+    }
+    if (name != NULL) {
+        run_blame(L, "no fence of this group has a <host> \"%s\"", name);
+    }
+    return NULL;
+}
+
 static void read_variables(
     lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
 {
@@ -322,6 +339,7 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
 
     request->timeout_ms = seconds_ms(L, index, "timeout", 10);
     request->u.exec.node = node_name(L, index);
+    request->u.exec.host = host_name(L, index);
     read_argv(L, index, request);
     read_login(L, index, request);
     read_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
@@ -417,6 +435,9 @@ void request_read(lua_State *L, enum world_kind kind, int node, struct world_req
     }
     if (kind == WORLD_EXEC && node != GROUP_NOBODY) {
         request->u.exec.node = host_policy(L)->site->node[node].name;
+    }
+    if (kind == WORLD_EXEC && request->u.exec.node != NULL && request->u.exec.host != NULL) {
+        run_blame(L, "exec wants a node or a host, not both");
     }
 }
 

@@ -84,7 +84,7 @@ static void say_command(const struct world_request *request, char *text, size_t 
     char *c;
 
     used = shadow_world_append(
-        text, size, used, request->u.exec.node == NULL ? "the controller" : request->u.exec.node);
+        text, size, used, world_node(request) == NULL ? "the controller" : world_node(request));
     if (request->u.exec.effect != NULL) {
         used = shadow_world_append(text, size, used, " (");
         used = shadow_world_append(text, size, used, request->u.exec.effect);

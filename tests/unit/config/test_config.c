@@ -136,6 +136,24 @@ TEST(a_windows_node_is_reached_by_winrm)
         "abababababababababababababababababababababababababababababababab");
 }
 
+#define HOST(name, content)                                                                        \
+    TOP_SECRET NODES "<fence kind='hyper-v'><host name='" name "' address='10.9.0.11'>" content    \
+                     "</host></fence></group></baton>"
+
+TEST(the_host_of_a_fence_is_reached_by_winrm_and_is_no_node)
+{
+    const struct config_node *host;
+
+    put("token", "x", 1, 0400);
+    loads(HOST("hv01", "<winrm user='baton' password='s'/>"));
+    host = config_find_node(&config->group[0], "hv01");
+    ck_assert_int_eq(config->group[0].n_nodes, 2);
+    ck_assert_int_eq(host->transport, CONFIG_WINRM);
+    ck_assert_str_eq(host->winrm.secret, "s");
+    ck_assert_int_eq(config->group[0].fence[0].n_hosts, 1);
+    ck_assert_str_eq(config->group[0].fence[0].host[0].value, "10.9.0.11");
+}
+
 #define SHARE(attributes)                                                                          \
     "<baton><secret name='s' file='token'/><group name='mail'><share " attributes "/>" POLICY      \
     "<node name='w' address='10.9.0.4' priority='1'><ssh "                                         \
@@ -189,6 +207,10 @@ static const struct {
     {WINDOWS("user='a' keytab='gone'"), "keytab"},
     {WINDOWS("user='a' password='s' fingerprint='abc'"), "SHA-256 of the certificate"},
     {WINDOWS("user='a' password='s' port='0'"), "a number from 1 to 65535"},
+    {HOST("hv01", ""), "<host> needs a <winrm>"},
+    {HOST("hv01", "<winrm user='a'/>"), "<winrm> of host \"hv01\": auth="},
+    {HOST("hv01", "<winrm user='a' password='t'/>"), "there is no <secret name=\"t\">"},
+    {HOST("server01", "<winrm user='a' password='s'/>"), "a node or another host"},
     {SHARE("path='\\\\n\\s' user='a'"), "user and password (the name of a <secret>) go together"},
     {SHARE("path='\\\\n\\s' user='a' password='t'"), "there is no <secret name=\"t\">"},
     {SHARE("path='/srv' user='a' password='s'"), "are for a share of Windows nodes"},

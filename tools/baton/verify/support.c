@@ -56,9 +56,7 @@ static uint64_t support_start(
     for (int i = 0; request->kind == WORLD_EXEC && i < support->context.n_groups; i++) {
         const struct config_group *group = support->context.group[i].config;
 
-        for (int n = 0; request->u.exec.node != NULL && n < group->n_nodes; n++) {
-            node = strcmp(group->node[n].name, request->u.exec.node) == 0 ? &group->node[n] : node;
-        }
+        node = node != NULL ? node : config_find_node(group, world_node(request));
     }
     if (node == NULL || !config_node_is_windows(node)) {
         return world_start(live, request, done, arg);
@@ -95,6 +93,12 @@ static void learn_names(struct support *support)
             redact_name(redact, "host", node->ssh.host);
             redact_name(redact, "account", node->winrm.user);
             redact_name(redact, "account", node->ssh.user);
+        }
+        for (int h = 0; h < group->n_hosts; h++) {
+            redact_name(redact, "host", group->host[h].name);
+            redact_name(redact, "host", group->host[h].address);
+            redact_name(redact, "host", group->host[h].winrm.host);
+            redact_name(redact, "account", group->host[h].winrm.user);
         }
         redact_name(redact, "group", group->name);
         redact_name(redact, "share", group->share);

@@ -1,0 +1,59 @@
+--- <fence kind="hyper-v">: turns a node's virtual machine off on its Hyper-V host, by WinRM.
+
+local fence_levels = require "fence_levels"
+local power_switch = require "power_switch"
+local powershell   = require "powershell"
+
+local fence_hyper_v = { takes_hosts = true }
+
+local POWER   = script_file "hyper_v/power.ps1"
+local TIMEOUT = 60 -- seconds. The first request logs in and loads the module Hyper-V, in a third of that time.
+
+-- Returns the host and the name of the node's virtual machine.
+local function locate_vm(element, node)
+    local settings, first = fence_levels.read_settings(element, node), next(element.hosts)
+    for name in pairs(settings) do
+        if name ~= "host" and name ~= "vm" then
+            fence_levels.fail(element, '<set name=%q>: the name must be "host" or "vm"', name)
+        end
+    end
+    local host = settings.host or not next(element.hosts, first) and first
+    if not first then
+        fence_levels.fail(element, 'add <host name="…" address="…"> with a <winrm>; see baton-fencing(7)')
+    elseif not host then
+        fence_levels.fail(element, 'there are several hosts: add <set node=%q name="host" value="…"/>', node.name)
+    elseif not element.hosts[host] then
+        fence_levels.fail(element, "there is no <host> %q for %s in this fence", host, node.name)
+    end
+    return host, settings.vm or node.name
+end
+
+-- By the node's name. Two nodes with one virtual machine would make the fence of one turn the other off.
+local function locate_vms(element)
+    local vms, owners = {}, {}
+    for _, node in ipairs(group.nodes) do
+        local host, name = locate_vm(element, node)
+        local key = host .. "/" .. name:lower()
+        if owners[key] then
+            fence_levels.fail(element, "%s and %s are both the virtual machine %q on %s: correct one",
+                owners[key], node.name, name, host)
+        end
+        vms[node.name], owners[key] = { host = host, name = name }, node.name
+    end
+    return vms
+end
+
+---@param element FenceElement
+---@param list ResourceList
+---@return Fence
+function fence_hyper_v.from_xml(element, list)
+    local options = fence_levels.read_attributes(element, power_switch.attributes { timeout = "integer" })
+    local vms = locate_vms(element)
+    local function make_request(node, verb)
+        local vm = vms[node.name]
+        return { host = vm.host, command = powershell.request(POWER, verb, vm.name).command }
+    end
+    return power_switch.new(element, list, power_switch.by_program("Hyper-V", options.timeout or TIMEOUT, make_request))
+end
+
+return fence_hyper_v
