@@ -40,7 +40,7 @@ local seen_by_scenarios = {
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
     "postpone", "hang_baton", "recover_baton", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
-    "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "pause", "resume", "confirm_stopped", "maintenance",
+    "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
     "maintenance_over", "maintenance", "maintenance_over",
     "alert", "reload", "second_group",
 }

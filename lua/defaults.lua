@@ -434,8 +434,9 @@ local function add_fences(list, spec)
             list.has_fence = true
         end
     end
-    for i, level in ipairs(list.self_fence and spec.fence or {}) do
-        spec.self_fence = level == list.self_fence.level and i or spec.self_fence
+    for i, level in ipairs(spec.fence or {}) do
+        spec.self_fence = list.self_fence and level == list.self_fence.level and i or spec.self_fence
+        spec.drill_fence = level == fences.drill_level and i or spec.drill_fence
     end
     return fences
 end

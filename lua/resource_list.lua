@@ -384,6 +384,7 @@ function List:status(node, periodic)
     local statuses, why = owner.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil,
         node.out and function() self.seen[node].report_by = began + resource.status_timeout end)
     if not statuses then
+        self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- It may come back with another boot ID.
         for i in ipairs(self) do -- Probes decide while the node does not answer.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
                 self.seen[node][i].awaits_probe = false

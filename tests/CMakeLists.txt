@@ -142,7 +142,7 @@ foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-i
         documented-examples shutdown-with-only-an-address windows-watcher-dies-unseen)
   script(scenario/cases/${name}.sh ALL BUILDS baton)
 endforeach()
-script(model/run ALL NICE COST 60)
+script(model/run ALL NICE COST 150)
 script(fuzz/run LONG NICE)
 
 # What the model of the group's decisions asks.
@@ -210,6 +210,10 @@ foreach(name peers/peer-leaves-a-process peers/peer-reboots-with-a-slow-stop pee
         services/status-finds-a-stale-pid-file)
   script(live/${name}.sh LONG BUILDS programs COST 40)
 endforeach()
+script(live/fencing/self-fence-drill.sh LONG ALONE BUILDS programs)
+script(live/fencing/two-machines.sh LONG ALONE BUILDS programs)
+script(live/fencing/power-fence-drill.sh ALL BUILDS programs COST 40)
+script(live/peers/third-machine.sh LONG BUILDS programs COST 200)
 script(live/peers/idle.sh LONG BUILDS programs COST 60)
 script(live/daemon/idle-controller.sh LONG BUILDS programs COST 40)
 script(live/failover/several-addresses.sh ALL BUILDS programs COST 40)

@@ -119,6 +119,22 @@ void actions_failback(struct control_client *client, const struct command *comma
     run_move(client, command, GROUP_CMD_FAILBACK, NULL);
 }
 
+static void preview_fence_drill(struct control_client *client, const struct controller *controller)
+{
+    const struct group *group = controller_group(controller);
+    struct baton_error error = {0};
+    char warning[CONTROLLER_WARNING_MAX];
+
+    if (controller_preview_fence_drill(controller, warning, &error) != BATON_OK) {
+        control_send_failed(client, &error);
+        return;
+    }
+    control_send_ok(
+        client, json_pack(
+                    "{s:s,s:o}", "active_node", group_node_name(group, group->owner), "text",
+                    text_json(warning)));
+}
+
 void actions_drill(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
@@ -126,8 +142,18 @@ void actions_drill(struct control_client *client, const struct command *command)
     struct world *world = client->control->setup.world;
     char by[256];
 
-    if (command->at == NULL && !command->cancel) {
-        controller = request_give(client, command, GROUP_CMD_DRILL, NULL);
+    if (command->fence != (command->node != NULL || command->dry_run) ||
+        (command->fence && (command->at != NULL || command->cancel))) {
+        control_send_error(
+            client, baton_err_name(BATON_INVALID),
+            "\"fence\" resets the active node: name that node in \"node\", or give \"dry_run\". "
+            "Both need \"fence\", which excludes \"at\" and \"cancel\"");
+    } else if (command->dry_run && controller != NULL) {
+        preview_fence_drill(client, controller);
+    } else if (command->at == NULL && !command->cancel) {
+        controller = request_give(
+            client, command, command->fence ? GROUP_CMD_FENCE_DRILL : GROUP_CMD_DRILL,
+            command->node);
         if (controller != NULL && command->wait) {
             control_wait_drill(client, controller);
         } else if (controller != NULL) {

@@ -204,6 +204,7 @@ json_t *control_json_readiness(
  * "readiness":null|{…},"drill":{…},"why":[…]}. "peers": see control_json_peers; "readiness":
  * control_json_readiness, null where no checks are made; "drill": control_json_drill.
  * A node: {"name","address","priority","state","since","for_ms","state_why","owns_group":bool,
+ * "is_controller":bool,
  * "healthy":"yes|no|unsure","health_for_ms","health_why","maintenance":WHY|null,"status":"running|stopped|unknown","status_why",
  * ["status_age_ms"],["status_for_ms"],"clear":bool,["alive":bool],["blocked"],"probes":[…]}. Among
  * peers: does its own Baton say something, and the hold that this one is in, if any. What stands of

@@ -35,6 +35,8 @@ static const struct key {
     {"wait", FLAG, offsetof(struct command, wait)},
     {"observations", FLAG, offsetof(struct command, observations)},
     {"cancel", FLAG, offsetof(struct command, cancel)},
+    {"fence", FLAG, offsetof(struct command, fence)},
+    {"dry_run", FLAG, offsetof(struct command, dry_run)},
     {"end", FLAG, offsetof(struct command, end)},
     {"since", TIME, offsetof(struct command, since_ms)},
     {"until", TIME, offsetof(struct command, until_ms)},

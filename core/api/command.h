@@ -9,7 +9,7 @@
 struct command {
     const char *group, *to, *node, *reason, *by, *name, *role;
     const char *kind, *probe, *search, *at, *format;
-    bool force, wait, observations, cancel, end;
+    bool force, wait, observations, cancel, end, fence, dry_run;
     int64_t since_ms, until_ms, after, limit, expires_ms;
     int64_t epoch; /* what the caller saw when they decided; -1: not given */
 };

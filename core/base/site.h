@@ -71,7 +71,9 @@ struct site {
     uint32_t
         token_directory[SITE_NODES_MAX];  /* hash of the directory of each node's fencing token */
     const char *ssh_user[SITE_NODES_MAX]; /* "": the default of ssh; NULL: it is no "ssh" node */
-    int edits, renames;                   /* only in the simulator: see sim/scenario/edit.c */
+    /* The only controller runs on that node, so nobody handles the node's death. */
+    bool is_controller[SITE_NODES_MAX];
+    int edits, renames; /* only in the simulator: see sim/scenario/edit.c */
     int n_params;
     const struct world_pair *param; /* <set name= value=/>: what `param` holds in Lua */
     int n_origins;

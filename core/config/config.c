@@ -12,6 +12,8 @@
 #include "config/xml/xml.h"
 #include "engine/world.h"
 
+#include <arpa/inet.h>
+#include <ifaddrs.h>
 #include <libxml/parser.h>
 #include <stdlib.h>
 #include <string.h>
@@ -230,6 +232,32 @@ static uint32_t hash_token_directory(
     return (uint32_t)(hash ^ hash >> 32);
 }
 
+static bool is_own_address(const char *text)
+{
+    struct ifaddrs *all = NULL;
+    struct in6_addr wanted;
+    int family = text != NULL && strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
+    bool found = false;
+
+    if (text == NULL || inet_pton(family, text, &wanted) != 1 || getifaddrs(&all) != 0) {
+        return false;
+    }
+    for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {
+        const void *own = each->ifa_addr;
+
+        if (own != NULL && each->ifa_addr->sa_family == family) {
+            found = family == AF_INET ? memcmp(
+                                            &((const struct sockaddr_in *)own)->sin_addr, &wanted,
+                                            sizeof(struct in_addr)) == 0
+                                      : memcmp(
+                                            &((const struct sockaddr_in6 *)own)->sin6_addr, &wanted,
+                                            sizeof wanted) == 0;
+        }
+    }
+    freeifaddrs(all);
+    return found;
+}
+
 void config_site(const struct config *config, const struct config_group *group, struct site *site)
 {
     int i;
@@ -270,6 +298,9 @@ void config_site(const struct config *config, const struct config_group *group, 
             node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
         site->node[i].login_port =
             node->transport == CONFIG_WINRM ? winrm_port(node) : node->ssh.port;
+        site->is_controller[i] = config->peers == NULL && config->pool == NULL &&
+                                 (node->transport == CONFIG_LOCAL ||
+                                  (!config_node_is_windows(node) && is_own_address(node->address)));
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
         if (node->transport == CONFIG_SSH && !node->ssh.powershell) {
             site->ssh_user[i] = node->ssh.user != NULL ? node->ssh.user : "";

@@ -19,6 +19,9 @@ local fence_levels = {}
 ---@field warn_only? string[]
 ---@field remediation? Remedy[]
 ---@field checks? Check[]
+---@field drill_level? Action  of all levels, the one that `baton drill --fence` tests
+
+local LEAVES_RUNNING = { share = true, arp = true } -- kinds that neither reset a node nor switch it off
 
 -- Only the simulator accepts the setting `fence`, in place of the elements: "none", or "ipmi user=a, self lease=5".
 local function parse_setting(text)
@@ -144,6 +147,7 @@ function fence_levels.read(list)
     for i, element in ipairs(fence_levels.elements()) do
         local fence = read_element(setmetatable({ number = i }, { __index = element }), list)
         table.move(fence, 1, #fence, #all + 1, all)
+        all.drill_level = all.drill_level or not LEAVES_RUNNING[element.attributes.kind] and fence[1] or nil
         for name, p in pairs(fence.probes or {}) do
             all.probes[name] = p
         end

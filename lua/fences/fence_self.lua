@@ -28,6 +28,9 @@ local function try_protocol(lease, node, other)
     end
     local server = result.out:match "^trial (%S+)"
     local revoked
+    if node.transport == "ssh" then
+        watcher.send(other, TIMEOUT, "drill", lease, grant + 1, grant)
+    end
     watcher.send(node, TIMEOUT, "renew", lease, grant, watcher.NO_NUMBER)
     revoked, why, result = revoke_trial(other, lease, grant)
     local report, failure = watcher.send(node, TIMEOUT, "disarm", lease, grant)
@@ -43,12 +46,23 @@ local function try_protocol(lease, node, other)
     return true
 end
 
+-- No watcher is armed on the controller's own machine, because nobody would take over after its reset.
+local function judge_controller(node)
+    for _, other in ipairs(group.nodes) do
+        if other.priority < node.priority then
+            return true, "not armed on the controller's own machine: while it serves, its death is not handled"
+        end
+    end
+    return false, "the preferred node is the controller's own machine, so its death is not handled",
+        "run batond on the standby, or swap the priorities; see TWO MACHINES in baton-fencing(7)"
+end
+
 local function make_check(fence)
     return check { name = "self-fencing", title = "the server can fence itself", timeout = 6 * TIMEOUT,
         advice = "see SELF-FENCING in baton-fencing(7)",
         run = function(node)
-            if node.transport == "local" then
-                return true, "not needed on the controller's own machine"
+            if node.is_controller then
+                return judge_controller(node)
             end
             for _, other in ipairs(group.nodes) do
                 if other ~= node then

@@ -191,7 +191,7 @@ end
 ---@return boolean? done
 ---@return string? why
 function SelfFence:prepare_start(node)
-    if node.transport == "local" then
+    if node.is_controller then
         return true, "not needed on the controller's own machine"
     end
     local is_armed, why = self:is_settled(node) and self:renew(node, self:lease_of(node)) and self:is_settled(node), nil
@@ -251,7 +251,7 @@ function SelfFence:describe(node)
     local lease = self:lease_of(node)
     if group.paused then
         return true, lease and "to be disarmed: the group is paused" or "disarmed: the group is paused"
-    elseif not node.holds or node.out or node.transport == "local" then
+    elseif not node.holds or node.out or node.is_controller then
         return true, "not needed"
     elseif self.nodes[node].survives then
         return false, UNKILLABLE
@@ -274,13 +274,13 @@ function SelfFence:maintain(node)
     local operation = record.host.operation_on(node)
     local is_abandoned = lease and lease.is_armed and lease.is_revoked and operation ~= "fence"
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
-    if operation and not is_abandoned or node.transport == "local" then
+    if operation and not is_abandoned or node.is_controller and (operation or not lease) then
         return self:describe(node)
     elseif node.serving == nil then
         if lease and node.out then
             record:change_lease(lease, { is_armed = false })
         end
-    elseif not operation and (node.out and not is_target or group.paused) then
+    elseif not operation and (node.out and not is_target or group.paused or node.is_controller) then
         watcher.disarm(record, node, TIMEOUT)
     elseif (node.holds or is_target or lease) and now() >= state.arm_at and not self:is_settled(node) then
         self:arm(node)
@@ -313,11 +313,12 @@ function SelfFence:fence(node)
     if state.survives then
         return false, UNKILLABLE
     end
+    local _, is_drill = record.host.operation_on(node)
     while lease and lease.is_armed and lease == self:lease_of(node) do
         record:change_lease(lease, { is_revoked = true })
         record:await_durable()
         local attempt = state.attempt or { number = self:draw_number(lease), grant = newest(lease) }
-        local verb = state.attempt and "confirm" or "revoke"
+        local verb = state.attempt and "confirm" or is_drill and node.transport == "ssh" and "drill" or "revoke"
         sleep(math.max((attempt.ends or 0) - now(), 0))
         local report, why, result = send_to_standby(node, verb, lease, attempt.number)
         if attempt.grant ~= newest(lease) or result.code == 3 then
@@ -327,7 +328,7 @@ function SelfFence:fence(node)
         elseif not report then
             resource.note(why)
             sleep(1)
-        elseif verb == "revoke" then
+        elseif verb ~= "confirm" then
             attempt.ends, state.attempt = now() + self_fence.wait_time(lease), attempt
             log(("the grant of %s is revoked; waiting %.0f s for its lease to end")
                 :format(node.name, attempt.ends - now()))

@@ -7,6 +7,7 @@
 --   renew(lease, grant, stamp)        echoes a stamp, if the watcher has that grant
 --   disarm(lease, grant)              unless the watcher has a newer grant
 --   revoke(lease, attempt, grants)    on a standby; `grants` are numbers of one length, without separators
+--   drill(lease, attempt, grants)     as revoke, but the watcher skips its orderly stop; only for Linux
 --   confirm(lease, attempt, grants)   on a standby; exits with 3 if the marker of the attempt is missing
 --
 -- The first three print "none", or "armed|stopping GRANT STAMP AGE". The others print "done ATTEMPT".
@@ -29,7 +30,7 @@ watcher.NO_NUMBER = 1000000000000000
 ---@field age? integer    seconds since the share has renewed the lease
 
 local function run_request(node, timeout, verb, lease, numbers, fields, second)
-    fields.timeout, fields.housekeeping = timeout, verb ~= "revoke"
+    fields.timeout, fields.housekeeping = timeout, verb ~= "revoke" and verb ~= "drill"
     fields.effect = verb ~= "renew" and verb ~= "confirm" and "watcher." .. verb or nil
     fields.asks = ("watcher:%s %s %d %d %s")
         :format(verb, lease.node, lease.seconds, lease.watchdog, table.concat(numbers, " "))
@@ -47,7 +48,7 @@ end
 --- Send one request. Waits.
 ---@param node Node
 ---@param timeout number  seconds
----@param verb "arm"|"renew"|"disarm"|"revoke"|"confirm"
+---@param verb "arm"|"renew"|"disarm"|"revoke"|"drill"|"confirm"
 ---@param lease Lease
 ---@param ... integer|string
 ---@return WatcherReport? report  nil if the request has failed

@@ -35,6 +35,10 @@ function watcher_linux.revoke(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "revoke", directory(lease), attempt, grants) }
 end
 
+function watcher_linux.drill(lease, attempt, grants)
+    return { command = remote.shell(REVOKE, "drill", directory(lease), attempt, grants) }
+end
+
 function watcher_linux.confirm(lease, attempt, grants)
     return { command = remote.shell(REVOKE, "confirm", directory(lease), attempt, grants) }
 end

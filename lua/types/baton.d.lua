@@ -40,6 +40,7 @@
 ---@field address string
 ---@field priority integer   1 is the preferred primary
 ---@field transport "local"|"peer"|"ssh"|"winrm"|"ssh-powershell"  the last two: a Windows server
+---@field is_controller boolean  the only controller runs on this node
 ---@field login_port? integer  of ssh or WinRM, if the configuration says which
 ---@field identity? string   the key file that <ssh> names
 ---@field index integer      in the group's order of preference, from 1

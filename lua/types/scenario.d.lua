@@ -452,6 +452,11 @@ function failback(options) end
 ---@return ScenarioAction
 function drill(options) end
 
+--- As `baton drill --fence --yes`: the active node is fenced, and gets the service back.
+---@param options? { reason?: string, at?: string }
+---@return ScenarioAction
+function fence_drill(options) end
+
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function pause(options) end

@@ -13,7 +13,7 @@ def fields(words, kind):
 
 class Server(ctypes.Structure):
     _fields_ = (fields("seen serves wavers badly out silent rests maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int) +
-                fields("stopped stop_rests starting upkeep lease_free lease_unused", ctypes.c_bool))
+                fields("stopped stop_rests newcomer starting upkeep lease_free lease_unused drilled", ctypes.c_bool))
 
 
 class Situation(ctypes.Structure):

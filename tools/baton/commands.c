@@ -17,13 +17,16 @@ const struct command commands[] = {
     {"failback", "[GROUP]", 1, 1, command_failback,
      "move the service back to the preferred node that is healthy", NULL,
      "  baton failback mail --wait\n"},
-    {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--reason TEXT]", 1, 1, command_drill,
-     "move the service to the standby and back, and measure the outage",
+    {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--fence [--yes]] [--reason TEXT]", 1, 1,
+     command_drill, "move the service to the standby and back, and measure the outage",
      "A planned move there and back, so that the standby is known to work. Meanwhile\n"
      "batond connects to the floating address as a client would, 40 times a second,\n"
      "and reports how long it had no answer. Refused if a move would be refused, or\n"
-     "if a check of `baton preflight` fails.\n",
+     "if a check of `baton preflight` fails.\n"
+     "With --fence the first move is made by the fence, which resets the active node\n"
+     "or switches it off. The drill passes only if that node has booted again.\n",
      "  baton drill mail --wait\n"
+     "  baton drill mail --fence --wait\n"
      "  baton drill mail --at 03:00 --reason \"quarterly\"\n"
      "  baton drill mail --cancel\n"},
     {"pause", "[GROUP]", 1, 1, command_pause, "make no move until resumed; go on observing", NULL,

@@ -119,6 +119,7 @@ static json_t *state_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     const struct readiness *checks = controller_readiness(controller);
+    const struct site *site = policy_of_site(controller_policy(controller));
     json_t *nodes = json_array(), *state;
     int i;
 
@@ -128,9 +129,10 @@ static json_t *state_json(const struct controller *controller)
 
         json_array_append_new(
             nodes, json_pack(
-                       "{s:s,s:s,s:s,s:s,s:o}", "name", node->name, "state",
-                       fsm_state_name(node->state), "healthy", group_answer_name(node->fit),
-                       "status", node_view_status(node->serving), "maintenance",
+                       "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
+                       site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
+                       group_answer_name(node->fit), "status", node_view_status(node->serving),
+                       "maintenance",
                        node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null()));
     }
     state = json_pack(

@@ -40,7 +40,7 @@ static const struct route {
     {GET, "/v1/events", OBSERVER, api_stream, "group observations"},
     {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait " ORDER},
     {POST, GROUP "/failback", OPERATOR, actions_failback, "wait " ORDER},
-    {POST, GROUP "/drill", OPERATOR, actions_drill, "at cancel wait " ORDER},
+    {POST, GROUP "/drill", OPERATOR, actions_drill, "at cancel wait fence node dry_run " ORDER},
     {POST, GROUP "/pause", OPERATOR, actions_pause, "wait " ORDER},
     {POST, GROUP "/resume", OPERATOR, actions_resume, ORDER},
     {POST, GROUP "/confirm-stopped", OPERATOR, actions_confirm_stopped, "node " ORDER},

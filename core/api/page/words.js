@@ -56,6 +56,7 @@ export function verdict(group) {
     if (holder.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");
     if (!group.nodes.some(node => node !== holder && node.healthy === "yes"))
         return say("warn", runs, "No other server could take over.");
+    if (holder.is_controller && !group.shadow) return say("warn", runs, "That is the controller's own machine: if it dies, nothing fails over.");
     if (group.unready) return say("warn", runs, "Not ready for a move. Look at the checks that fail.");
     return say("ok", runs, group.shadow ? "Only watched: this Baton takes no action." : "Nothing to do.");
 }

@@ -199,6 +199,9 @@ static json_t *node_status_json(
     set_int(object, "for_ms", ago_ms(moment, node->state_since_ms));
     set_status_text(object, "state_why", node->state_why);
     set_bool(object, "owns_group", group->owner == index);
+    set_bool(
+        object, "is_controller",
+        policy_of_site(controller_policy(controller))->is_controller[index]);
     set_status_text(object, "healthy", group_answer_name(node->fit));
     set_int(object, "health_for_ms", ago_ms(moment, node->fit_since_ms));
     set_status_text(object, "health_why", node->fit_why);

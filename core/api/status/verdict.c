@@ -583,6 +583,7 @@ void verdict_judge(const json_t *group, struct verdict *verdict)
     } else if (verdict->level == VERDICT_OK) {
         say_standbys(group, verdict);
     }
+    verdict_add_controller(group, verdict);
     verdict_add_certificates(group, verdict);
 }
 

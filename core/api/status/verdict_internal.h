@@ -18,6 +18,7 @@ bool verdict_add_start_failure(const json_t *node, struct verdict *verdict);
 bool verdict_judge_risks(const json_t *group, struct verdict *verdict);
 
 /* Adds a certificate that ends soon, or has ended, to whatever was found. */
+void verdict_add_controller(const json_t *group, struct verdict *verdict);
 void verdict_add_certificates(const json_t *group, struct verdict *verdict);
 
 #define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)

@@ -122,6 +122,23 @@ bool verdict_judge_risks(const json_t *group, struct verdict *verdict)
            judge_failed_starts(group, verdict);
 }
 
+/* It is added to other warnings, because the usual cause, a dead primary, is one itself. */
+void verdict_add_controller(const json_t *group, struct verdict *verdict)
+{
+    const json_t *owner = first_with(group, "nodes", "name", text_of(group, "active_node"));
+
+    if (!is_set(owner, "is_controller") || json_array_size(json_object_get(group, "nodes")) < 2 ||
+        verdict->busy || verdict->level == VERDICT_CRITICAL || is_set(group, "shadow")) {
+        return;
+    }
+    SAY(verdict->text, "%s is the controller's own machine: if it dies, nothing fails over.",
+        text_of(owner, "name"));
+    if (verdict->level == VERDICT_OK) {
+        verdict->level = VERDICT_WARNING;
+        SAY(verdict->advice, "To move the service away: baton failover %s", text_of(group, "name"));
+    }
+}
+
 /* It is added to any other finding: a pause may last for weeks and must not hide it, and a
  * certificate that has ended may be the cause of an outage. */
 void verdict_add_certificates(const json_t *group, struct verdict *verdict)

@@ -277,8 +277,12 @@ enum baton_err controller_command(
 {
     struct group_event event = controller_event(controller, GROUP_EV_OPERATOR);
 
-    if (command == GROUP_CMD_DRILL) {
-        return drill_begin(controller, by, reason, error);
+    if (command == GROUP_CMD_FENCE_DRILL &&
+        drill_fence_admit(controller, node, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    if (command == GROUP_CMD_DRILL || command == GROUP_CMD_FENCE_DRILL) {
+        return drill_begin(controller, command == GROUP_CMD_FENCE_DRILL, by, reason, error);
     }
     event.u.operator.command = command;
     event.u.operator.force = force;

@@ -111,6 +111,14 @@ enum baton_err controller_plan_drill(
 enum baton_err controller_cancel_drill(
     struct controller *controller, const char *by, const char *reason, struct baton_error *error);
 
+/* GROUP_CMD_FENCE_DRILL is a drill whose first move is made by the fence. Its node is the one whose
+ * reset the operator accepts, or GROUP_NOBODY for whichever is active. This function returns its
+ * refusal, or writes the warning that the operator must see first. It changes nothing. */
+#define CONTROLLER_WARNING_MAX 640
+enum baton_err controller_preview_fence_drill(
+    const struct controller *controller, char warning[CONTROLLER_WARNING_MAX],
+    struct baton_error *error);
+
 enum controller_drill_phase {
     CONTROLLER_DRILL_NONE = 0,
     CONTROLLER_DRILL_LOOKS, /* does the standby answer, now? Nothing is stopped before */

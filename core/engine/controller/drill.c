@@ -9,6 +9,7 @@
 
 #define DRILL_STAY_MS   3000   /* there at least, for the probes to look at it */
 #define DRILL_BACK_MS   180000 /* there at most, for the old owner to be fit again */
+#define DRILL_BOOT_MS   900000 /* likewise, if it was fenced and has to boot */
 #define DRILL_ANSWER_MS 3000   /* after a move, for clients to be answered */
 
 static void drill_beat(void *arg, uint64_t request, const struct world_result *result);
@@ -66,15 +67,20 @@ static void done(struct controller *c)
 {
     const struct controller_drill *says = &c->drill.says;
     bool measured = says->outage_ms[0] >= 0 && says->outage_ms[1] >= 0;
-    char text[GROUP_TEXT_MAX], outage[GROUP_TEXT_MAX / 2] = "";
+    char text[GROUP_TEXT_MAX], outage[GROUP_TEXT_MAX / 2] = "", proof[GROUP_TEXT_MAX / 2] = "";
 
+    if (c->drill.fences) {
+        snprintf(
+            proof, sizeof proof, "%.40s %s; ", group_node_name(c->group, says->home),
+            drill_fence_describe_proof(c));
+    }
     if (measured) {
         snprintf(
             outage, sizeof outage, "clients had no answer for %lld ms there and %lld ms back; ",
             (long long)says->outage_ms[0], (long long)says->outage_ms[1]);
     }
     snprintf(
-        text, sizeof text, "%.40s and back: %sthe moves took %lld and %lld ms%s",
+        text, sizeof text, "%s%.40s and back: %sthe moves took %lld and %lld ms%s", proof,
         group_node_name(c->group, says->away), outage, (long long)says->took_ms[0],
         (long long)says->took_ms[1],
         measured ? ""
@@ -141,7 +147,8 @@ static enum baton_err order_move(struct controller *c, int node, struct baton_er
     struct drill *d = &c->drill;
     enum baton_err err;
 
-    event.u.operator.command = GROUP_CMD_FAILOVER;
+    event.u.operator.command = d->fences && node == d->says.away ? GROUP_CMD_FENCE_DRILL
+                                                                 : GROUP_CMD_FAILOVER;
     event.u.operator.node = node;
     event.u.operator.by = d->by;
     event.u.operator.reason = d->reason;
@@ -238,6 +245,7 @@ static void stay(struct controller *c)
     const struct group *g = c->group;
     struct drill *d = &c->drill;
     int64_t stayed_ms = world_now_ms(c->world) - d->over_ms;
+    enum group_answer proven = d->fences ? drill_fence_is_proven(c) : GROUP_YES;
     char why[GROUP_TEXT_MAX * 2];
 
     if (g->move.from == d->says.away && g->move.kind != GROUP_MOVE_NONE) {
@@ -253,12 +261,19 @@ static void stay(struct controller *c)
         stays_there(c, why);
         return;
     }
+    if (proven == GROUP_NO) {
+        stays_there(c, "the fence did not reset it: its boot ID is unchanged");
+        return;
+    }
     against_back(g, d->says.home, why, sizeof why);
+    if (proven == GROUP_UNSURE) {
+        snprintf(why, sizeof why, "it has not reported a new boot ID; is it switched on?");
+    }
     if (stayed_ms >= DRILL_STAY_MS && why[0] == '\0' && serves(g, d->says.away) &&
         may_go_back(c, why, sizeof why)) {
         return;
     }
-    if (stayed_ms >= DRILL_BACK_MS) {
+    if (stayed_ms >= (d->fences ? DRILL_BOOT_MS : DRILL_BACK_MS)) {
         stays_there(c, why[0] != '\0' ? why : "Baton is still busy on that server");
         return;
     }
@@ -282,7 +297,9 @@ static void set_out(struct controller *c)
         snprintf(
             error.text, sizeof error.text, "%s does not answer: %s",
             group_node_name(c->group, d->says.away), c->group->node[d->says.away].serving_why);
-    } else if (order_move(c, d->says.away, &error) == BATON_OK) {
+    } else if (
+        (!d->fences || drill_fence_admit(c, d->says.home, &error) == BATON_OK) &&
+        order_move(c, d->says.away, &error) == BATON_OK) {
         drill_disarm(c);
         d->says.phase = CONTROLLER_DRILL_THERE;
         return;
@@ -400,7 +417,7 @@ static enum baton_err find_standby(const struct group *g, int *standby, struct b
 }
 
 /* More than what the group itself says of a move: a drill has time. */
-static enum baton_err may_now(const struct controller *c, int *standby, struct baton_error *error)
+enum baton_err drill_may_now(const struct controller *c, int *standby, struct baton_error *error)
 {
     const struct group *g = c->group;
     enum baton_err err = drill_may_ever(c, error);
@@ -426,12 +443,13 @@ static enum baton_err may_now(const struct controller *c, int *standby, struct b
 }
 
 enum baton_err drill_begin(
-    struct controller *c, const char *by, const char *reason, struct baton_error *error)
+    struct controller *c, bool fences, const char *by, const char *reason,
+    struct baton_error *error)
 {
     struct drill *d = &c->drill;
     int standby = GROUP_NOBODY, home = c->group->owner;
     char text[GROUP_TEXT_MAX];
-    enum baton_err err = may_now(c, &standby, error);
+    enum baton_err err = drill_may_now(c, &standby, error);
 
     if (err != BATON_OK) {
         return err;
@@ -440,6 +458,8 @@ enum baton_err drill_begin(
     snprintf(
         d->reason, sizeof d->reason, "a drill%s%.200s", reason != NULL ? ": " : "",
         reason != NULL ? reason : "");
+    d->fences = fences;
+    d->boot = c->group->node[home].known_boot;
     d->says.home = home;
     d->says.away = standby;
     d->says.outage_ms[0] = d->says.outage_ms[1] = d->says.took_ms[0] = d->says.took_ms[1] = -1;
@@ -447,9 +467,10 @@ enum baton_err drill_begin(
     d->says.phase = CONTROLLER_DRILL_LOOKS;
     look_first(c, standby);
     snprintf(
-        text, sizeof text, "from %.40s to %.40s and back, by %.60s%s%.80s",
-        group_node_name(c->group, home), group_node_name(c->group, standby), by,
-        reason != NULL ? ": " : "", reason != NULL ? reason : "");
+        text, sizeof text, "from %.40s%s to %.40s and back, by %.60s%s%.60s",
+        group_node_name(c->group, home), fences ? ", which is fenced," : "",
+        group_node_name(c->group, standby), by, reason != NULL ? ": " : "",
+        reason != NULL ? reason : "");
     drill_tell(c, GROUP_DRILL_BEGAN, standby, NULL, text);
     return BATON_OK;
 }

@@ -46,7 +46,7 @@ void drill_schedule_keep(struct controller *c)
         return;
     }
     snprintf(why, sizeof why, "planned %.*s", GROUP_TEXT_MAX - 16, kept->why);
-    if (drill_begin(c, "appointment", why, &error) != BATON_OK) {
+    if (drill_begin(c, false, "appointment", why, &error) != BATON_OK) {
         refused(c, error.text);
     }
 }

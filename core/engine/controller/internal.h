@@ -14,6 +14,7 @@
  *   readiness_loop.c  the checks of readiness, one after another; readiness.c what they said
  *
  *   drill.c           a planned move there and back; outage_probe.c what it costs the clients
+ *   drill_fence.c     what a drill of the fence needs, and what proves it
  *   drill_schedule.c  when one is planned for
  *
  * Among peers, for the one keeper:
@@ -330,6 +331,8 @@ struct drill {
     int64_t looks_ms; /* the next target is looked at since then, and must answer; 0: no more */
     int64_t move_id, began_ms, over_ms; /* of the move that runs, or did last; over_ms 0: it runs */
     char heard[GROUP_TEXT_MAX];         /* why it came to nothing */
+    bool fences;                        /* the first move is made by the fence */
+    uint32_t boot;                      /* of the fenced node, before that move */
     struct outage_probe outage_probe;
 };
 
@@ -443,7 +446,8 @@ void readiness_loop_recorded(struct controller *c, const struct group_record *re
 void drill_start(struct controller *c, const struct group_drills *kept);
 void drill_stop(struct controller *c);
 enum baton_err drill_begin(
-    struct controller *c, const char *by, const char *reason, struct baton_error *error);
+    struct controller *c, bool fences, const char *by, const char *reason,
+    struct baton_error *error);
 void drill_review(struct controller *c); /* after everything that happened */
 void drill_heard(struct controller *c, enum group_notice notice, const char *text);
 void drill_answered(struct controller *c); /* the meter has had an answer */
@@ -455,6 +459,15 @@ void drill_tell(
     struct controller *c, enum group_drill what, int node, const int64_t *value, const char *text);
 /* May there be any here, whenever it is? */
 enum baton_err drill_may_ever(const struct controller *c, struct baton_error *error);
+
+/* May one begin now? Then `standby` is its target. */
+enum baton_err drill_may_now(const struct controller *c, int *standby, struct baton_error *error);
+
+/* drill_fence.c */
+enum baton_err drill_fence_admit(const struct controller *c, int node, struct baton_error *error);
+/* After the first move: did the fence reset the node? GROUP_UNSURE until the node answers. */
+enum group_answer drill_fence_is_proven(const struct controller *c);
+const char *drill_fence_describe_proof(const struct controller *c); /* follows the node's name */
 
 /* drill_schedule.c */
 void drill_schedule_keep(struct controller *c); /* its time has come, or is over */

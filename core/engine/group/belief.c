@@ -292,6 +292,7 @@ static void read_answer(
         fencing_token_recheck(g, node);
     }
     n->boot = boot;
+    n->known_boot = boot != 0 ? boot : n->known_boot;
     n->shutting_down = status->stopped_at_shutdown;
     n->has_share = status->has_share;
     n->met = true;

@@ -41,7 +41,11 @@ static void review_fence(struct group *g, struct group_effects *fx, bool ordered
         return;
     }
     if (facts_seen(g, op->node) && node_is_up(g, op->node) && !facts_stuck(g, op->node)) {
-        FORMAT_TEXT(why, "%s answers again", g->node[op->node].name);
+        FORMAT_TEXT(
+            why,
+            g->intent.fences ? "the standby can't take over any more, so %s keeps the service"
+                             : "%s answers again",
+            g->node[op->node].name);
         node_forget_failures(g, op->node);
         operation_abort(g, fx, why);
     } else {
@@ -188,7 +192,8 @@ static void begin_move(
         }
     }
     if (group_is_handover(kind)) {
-        intent_set(g, fx, (struct group_intent){kind, facts->server[DECISION_NEXT], false}, why);
+        intent_set(
+            g, fx, (struct group_intent){kind, facts->server[DECISION_NEXT], false, false}, why);
     } else if (kind != GROUP_MOVE_NONE) {
         move_begin(g, fx, kind, node, why);
     }

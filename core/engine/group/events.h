@@ -44,6 +44,7 @@ enum group_command {
                             */
     GROUP_CMD_MAINTAINED,  /* that is over */
     GROUP_CMD_DRILL,       /* to the best standby and back: the controller makes two moves of it */
+    GROUP_CMD_FENCE_DRILL, /* a failover to `node` that fences the active node in place of a stop */
     GROUP_CMD_RELOAD,      /* its policy was loaded anew: nothing to do, but for the record */
 };
 

@@ -204,6 +204,7 @@ static void describe_server(
     s->starting =
         g->now_ms < starting_until_ms(g, node) && !s->lacks && (!intent->by_operator || ordered);
     s->fails = n->start_fails + gave_up(g, node) + (n->forgetful && !owns);
+    s->drilled = intent->fences && owns && node != intent->target;
     s->upkeep =
         g->repair.why != NULL && g->repair.node == node && g->rules.remedy[g->repair.remedy].on_any;
 }

@@ -202,6 +202,7 @@ const char *group_command_name(enum group_command command)
         [GROUP_CMD_MAINTENANCE] = "maintenance",
         [GROUP_CMD_MAINTAINED] = "end of maintenance",
         [GROUP_CMD_DRILL] = "drill",
+        [GROUP_CMD_FENCE_DRILL] = "fence drill",
         [GROUP_CMD_RELOAD] = "reload",
     };
 

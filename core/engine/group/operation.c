@@ -4,6 +4,7 @@
  *   start    [arm] [grant] (stop [kill])... start...    the stops go back to the first broken one
  *   repair   [arm] status, then as start; or the policy's action
  *   fence    power... (status of the next node, fence)...
+ *   drill    ask, status of the next node, fence [status]
  *   adopt    grant
  *   release  release
  *
@@ -140,6 +141,12 @@ static void add_fences(struct group *g, int next)
 {
     struct group_operation *op = &g->operation;
 
+    if (op->row->needs == DECISION_DRILL) {
+        add_step(op, GROUP_STEP_ASK, next, 0);
+        add_step(op, GROUP_STEP_STATUS, next, 0);
+        add_step(op, GROUP_STEP_FENCE, op->node, g->rules.drill_fence - 1);
+        return;
+    }
     for (int i = 0; i < g->rules.n_fences && !g->shadow; i++) {
         if (i + 1 != g->rules.self_fence) {
             add_step(op, GROUP_STEP_POWER, op->node, i);
@@ -151,6 +158,11 @@ static void add_fences(struct group *g, int next)
         }
         add_step(op, GROUP_STEP_FENCE, op->node, i);
     }
+}
+
+static bool is_drill(const struct group *g)
+{
+    return g->operation.row != NULL && g->operation.row->needs == DECISION_DRILL;
 }
 
 static void load_step(struct group_operation *op)
@@ -294,7 +306,9 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
     const struct group_node *n = &g->node[op->node];
     bool handover = g->intent.kind != GROUP_MOVE_NONE;
 
-    if (operation_is(g, DECISION_FENCE)) {
+    if (is_drill(g)) {
+        fail_operation(g, fx, last);
+    } else if (operation_is(g, DECISION_FENCE)) {
         fail_fence(g, fx, last);
     } else if (op->error[0] != '\0') {
         fail_stop(g, fx, op->error);
@@ -398,6 +412,24 @@ static void continue_fence(struct group *g, struct group_effects *fx, const char
     end_operation(g, fx, true, why);
 }
 
+/* A drill exists because the fence may not work, so a node that still answers is asked again. If it
+ * shows everything as stopped, the move goes on with an ordinary stop, which proves that. */
+static void check_drilled_node(struct group *g, struct group_effects *fx, const char *why)
+{
+    const struct group_node *n = &g->node[g->operation.node];
+    char text[GROUP_TEXT_MAX];
+
+    if (n->serving == GROUP_YES) {
+        FORMAT_TEXT(text, "the fence has reported success, but %s still runs the service", n->name);
+        fail_operation(g, fx, text);
+    } else if (n->serving == GROUP_NO) {
+        g->intent.fences = false;
+        end_operation(g, fx, true, why);
+    } else {
+        continue_fence(g, fx, why);
+    }
+}
+
 static void format_end(const struct group *g, enum group_outcome outcome, char why[GROUP_TEXT_MAX])
 {
     const struct group_step_state *step = &g->operation.step;
@@ -437,7 +469,11 @@ void operation_continue(struct group *g, struct group_effects *fx, enum group_ou
         continue_start(g, fx, outcome, why);
         break;
     case GROUP_STEP_STATUS:
-        continue_status(g, fx, why);
+        if (is_drill(g) && op->step.node == op->node) {
+            check_drilled_node(g, fx, why);
+        } else {
+            continue_status(g, fx, why);
+        }
         break;
     case GROUP_STEP_SYNC:
         if (outcome == GROUP_UNKNOWN) {
@@ -455,7 +491,9 @@ void operation_continue(struct group *g, struct group_effects *fx, enum group_ou
         break;
     case GROUP_STEP_POWER:
     case GROUP_STEP_FENCE:
-        if (outcome == GROUP_OK) {
+        if (outcome == GROUP_OK && is_drill(g) && facts_seen(g, op->node)) {
+            add_step(op, GROUP_STEP_STATUS, op->node, 0);
+        } else if (outcome == GROUP_OK) {
             continue_fence(g, fx, why);
         }
         break;

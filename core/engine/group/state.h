@@ -88,6 +88,7 @@ struct group_node {
      * were proven stopped. 0: any boot, or all resources. */
     uint32_t belief_scope;
     uint32_t boot;                   /* hash of its boot ID at the last status; 0: not known */
+    uint32_t known_boot;             /* the last `boot` that was not 0; only a drill reads it */
     struct group_resource *resource; /* [rules.n_resources] */
     enum group_answer serving;       /* is an exclusive resource not stopped? UNSURE: no status */
     bool whole;                      /* all resources were up, as far as is known */
@@ -204,6 +205,7 @@ struct group_intent {
     enum group_move_kind kind; /* NONE: nothing is wanted. Otherwise a handover */
     int target;
     bool by_operator;
+    bool fences; /* a fence drill: the active node is fenced, not stopped. A restart forgets this */
 };
 
 /* The remediation that the policy asks for. It counts for one call of group_step. */

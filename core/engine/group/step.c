@@ -109,7 +109,7 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
     if (n->belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
-    if (facts_stuck(g, node) || n->heard_ms == 0) {
+    if (facts_stuck(g, node) || n->heard_ms == 0 || g->intent.fences) {
         return 0;
     }
     return n->serving == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;

@@ -12,6 +12,7 @@ enum fact {
     F_ADDRESS,
     F_PRIORITY,
     F_TRANSPORT,
+    F_IS_CONTROLLER,
     F_IDENTITY,
     F_LOGIN_PORT,
     F_STATE,
@@ -100,6 +101,7 @@ static const struct name {
         {"address", F_ADDRESS},
         {"priority", F_PRIORITY},
         {"transport", F_TRANSPORT},
+        {"is_controller", F_IS_CONTROLLER},
         {"identity", F_IDENTITY},
         {"login_port", F_LOGIN_PORT},
         {"state", F_STATE},
@@ -284,6 +286,9 @@ static bool push_node_site(lua_State *L, int node, enum fact fact)
         return true;
     case F_TRANSPORT:
         lua_pushstring(L, site->transport);
+        return true;
+    case F_IS_CONTROLLER:
+        lua_pushboolean(L, policy->site->is_controller[node]);
         return true;
     case F_IDENTITY:
         lua_pushstring(L, site->identity);

@@ -62,7 +62,8 @@ static int push_ssh_user(lua_State *L)
     return 1;
 }
 
-/* operation_on(node) → "start", "fence" and so on, or nil. [-0, +1] MAY_THROW */
+/* operation_on(node) → "start", "fence" and so on, or nil; and whether it is a fence drill.
+ * [-0, +2] MAY_THROW */
 static int push_operation(lua_State *L)
 {
     const struct group_operation *operation = &host_policy(L)->group->operation;
@@ -71,7 +72,8 @@ static int push_operation(lua_State *L)
         L, operation->row != NULL && operation->node == view_node(L, 1)
                ? decision_order_name(operation->row->order)
                : NULL);
-    return 1;
+    lua_pushboolean(L, operation->row != NULL && operation->row->needs == DECISION_DRILL);
+    return 2;
 }
 
 /* hash(text) → integer. [-0, +1] MAY_THROW */

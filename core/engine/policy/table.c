@@ -272,6 +272,7 @@ static void read_scalars(lua_State *L, int index)
     struct group_rules *rules = &host_policy(L)->table.rules;
 
     rules->self_fence = table_int(L, index, "self_fence", 0, 0, GROUP_ACTIONS_MAX);
+    rules->drill_fence = table_int(L, index, "drill_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->settle_ms = table_ms(L, index, "settle", 10, 0);
     host_policy(L)->table.look_every_ms = table_ms(L, index, "status_every", 2, 0.02);
     rules->look_deadline_ms = table_ms(L, index, "look_deadline", 5, 0.01);

@@ -82,7 +82,7 @@ static void put_command(FILE *out, const struct sim *sim, const struct scenario_
     static const char *const words[] = {
         [GROUP_CMD_FAILOVER] = "failover ", [GROUP_CMD_FAILBACK] = "failback ",
         [GROUP_CMD_PAUSE] = "pause ",       [GROUP_CMD_RESUME] = "resume ",
-        [GROUP_CMD_DRILL] = "drill ",
+        [GROUP_CMD_DRILL] = "drill ",       [GROUP_CMD_FENCE_DRILL] = "fence_drill ",
     };
 
     if (action->command == GROUP_CMD_CONFIRM_STOPPED) {

@@ -8,9 +8,13 @@ static void summary_command(
     struct text_buffer *out, const struct sim *sim, const struct scenario_action *action)
 {
     static const char *const words[] = {
-        [GROUP_CMD_FAILOVER] = "failover", [GROUP_CMD_FAILBACK] = "failback",
-        [GROUP_CMD_PAUSE] = "pause",       [GROUP_CMD_RESUME] = "resume",
-        [GROUP_CMD_DRILL] = "drill",       [GROUP_CMD_CONFIRM_STOPPED] = "confirm-stopped",
+        [GROUP_CMD_FAILOVER] = "failover",
+        [GROUP_CMD_FAILBACK] = "failback",
+        [GROUP_CMD_PAUSE] = "pause",
+        [GROUP_CMD_RESUME] = "resume",
+        [GROUP_CMD_DRILL] = "drill",
+        [GROUP_CMD_CONFIRM_STOPPED] = "confirm-stopped",
+        [GROUP_CMD_FENCE_DRILL] = "drill --fence",
     };
 
     text_append(out, "an operator runs baton %s", words[action->command]);

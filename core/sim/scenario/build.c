@@ -75,8 +75,9 @@ static enum baton_err make_world(struct run *run, struct baton_error *error)
         sim->node[i].system = site->node[i].transport == NULL ? SIM_ANY_SYSTEM
                               : is_windows(&site->node[i])    ? SIM_WINDOWS
                                                               : SIM_LINUX;
-        if (!run_among_peers(run) && run->setup.pool == NULL && site->node[i].transport != NULL &&
-            strcmp(site->node[i].transport, "local") == 0) {
+        if (!run_among_peers(run) && run->setup.pool == NULL &&
+            (site->is_controller[i] ||
+             (site->node[i].transport != NULL && strcmp(site->node[i].transport, "local") == 0))) {
             sim->home = i;
         }
     }

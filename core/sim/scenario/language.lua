@@ -316,6 +316,7 @@ end
 command("failover", "failover", false, { "at", "to", "force", "reason" })
 command("failback", "failback")
 command("drill", "drill")
+command("fence_drill", "fence drill")
 command("pause", "pause")
 command("resume", "resume")
 command("confirm_stopped", "confirm-stopped", true)

@@ -164,7 +164,8 @@ static void push_host(lua_State *L, const struct site *site)
     PUT(lua_pushinteger, "tail_ms", SCENARIO_TAIL_MS);
     PUT_LIST(lua_pushstring, "nodes", site->n_nodes, site->node[i].name);
     PUT_LIST(
-        lua_pushboolean, "is_local", site->n_nodes, strcmp(site->node[i].transport, "local") == 0);
+        lua_pushboolean, "is_local", site->n_nodes,
+        site->is_controller[i] || strcmp(site->node[i].transport, "local") == 0);
     PUT_LIST(lua_pushstring, "places", SIM_NODE, scenario_place_name[i]);
     PUT_LIST(lua_pushstring, "nevers", SCENARIO_NEVERS, scenario_never[i]);
     PUT_LIST(lua_pushstring, "holds", GROUP_HOLDS, group_hold_name((enum group_hold)i));

@@ -291,6 +291,7 @@ struct sim_watcher { /* of self-fencing: see watcher.c */
     int64_t kill_ms;      /* the orderly stop kills from then on */
     int64_t last_created; /* the newest grant on the share */
     int64_t attempt;      /* all grants below this number are revoked */
+    int64_t drilled;      /* all grants below this number get no orderly stop */
 };
 
 /* The names of the fence levels that work only on a node which its neighbours don't hear. */

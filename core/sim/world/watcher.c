@@ -114,7 +114,7 @@ int64_t watcher_update(struct sim *sim, int node)
         w->share_ms = sim->now_ms;
         w->last_created = w->grant;
     }
-    if (!works || (!w->stopping && (w->renews || !asks_share))) {
+    if (!works || (!w->stopping && (w->renews || !asks_share || w->grant < w->drilled))) {
         w->stop_ms = 0;
     } else if (w->stop_ms == 0) {
         w->stop_ms = sim->now_ms + w->lease_ms / 5; /* Its next renewal finds the tombstone. */
@@ -226,7 +226,8 @@ static void serve_standby(
         !model_share_ok(sim, event->node) || sim->fence == SIM_FENCE_FAILS ||
         !lists_grant(request, w->last_created)) {
         fail_watcher_request(event, 1);
-    } else if (has_verb(request, "revoke")) {
+    } else if (!has_verb(request, "confirm")) {
+        w->drilled = has_verb(request, "drill") ? request->number : w->drilled;
         w->attempt = request->number > w->attempt ? request->number : w->attempt;
         event->applied = true;
     } else if (w->attempt < request->number) {

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Runs on a standby. $1 is "revoke" or "confirm", $2 the other node's directory on the share, and $3 the number of this
-# attempt, which is above that of each grant. $4 has the grants that the node may hold, without separators.
-attempt=$3 rest=$4 grants='' found=''
+# Runs on a standby. $1 is "revoke", "drill" or "confirm", $2 the other node's directory on the share, and $3 the number
+# of this attempt, which is above that of each grant. $4 has the grants that the node may hold, without separators.
+verb=$1 attempt=$3 rest=$4 grants='' found=''
 
 fail() {
     printf '%s\n' "$*" >&2
@@ -13,6 +13,7 @@ fail() {
 revoke() (
     parent=$PWD
     mkdir -p "$1" && cd -P "./$1" && [ "$PWD" = "$parent/$1" ] || exit
+    [ "$verb" != drill ] || mkdir -p drill || exit # The watcher then skips its orderly stop.
     for try in 1 2 3 4 5 6 7 8 9 last; do
         error=$(rmdir alive/* 2>/dev/null; rmdir alive 2>&1)
         [ -f alive ] && mode=nocreat || mode=excl

@@ -55,7 +55,7 @@ renew_on_share() {
             write_state share "$now"
             [ -z "$last" ] || rmdir "$last"
             last=$alive/$now
-        elif [ -f "$alive" ] && bar_starts "$held"; then
+        elif [ -f "$alive" ] && [ ! -d "$directory/$held/drill" ] && bar_starts "$held"; then
             stop_and_disarm 2>&1
             return
         fi

@@ -792,6 +792,26 @@ TEST(who_waits_for_a_baton_that_never_answers_is_told_so)
     close(fd);
 }
 
+TEST(a_fence_drill_needs_the_name_of_the_node_that_it_resets)
+{
+    static const char *const bodies[] = {
+        "{\"fence\":true}", "{\"node\":\"server01\"}", "{\"dry_run\":true}",
+        "{\"fence\":true,\"node\":\"server01\",\"at\":\"+1h\"}"};
+    char request[128];
+
+    for (size_t i = 0; i < COUNT(bodies); i++) {
+        json_t *answer;
+        char *text;
+
+        snprintf(request, sizeof request, "POST /v1/groups/mail/drill %s", bodies[i]);
+        answer = ask(request);
+        text = json_dumps(answer, 0);
+        ck_assert_msg(strstr(text, "name that node") != NULL, "%s", text);
+        free(text);
+        json_decref(answer);
+    }
+}
+
 TEST(a_watcher_hears_the_answer)
 {
     int fd;

@@ -33,7 +33,7 @@ struct args {
     char **argv;        /* the whole command line */
     const char *socket; /* never NULL: given, of the environment, or SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
-    bool cancel, really, decisions, end;
+    bool cancel, really, decisions, end, test_fence;
     bool verbose, help;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *role, *expires;

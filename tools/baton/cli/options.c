@@ -21,6 +21,8 @@ const struct option_row option_rows[] = {
     {"failover", "to", TEXT(to, "NODE"), "the target (default: the best fit node)"},
     {"drill", "at", TEXT(at, "TIME"), "03:00, +2h or 2026-11-24T03:00:00Z; kept over a restart"},
     {"drill", "cancel", FLAG(cancel), "cancel the planned drill"},
+    {"drill", "fence", FLAG(test_fence), "test the fence: the active node is RESET, not stopped"},
+    {"drill", "yes", FLAG(yes), "with --fence: accept the reset without being asked"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
     {"failover", "force", FLAG(force), "also to a node that is unhealthy; needs --reason"},
     {"failover,failback,drill,resume", "reason", TEXT(reason, "TEXT"), "why"},

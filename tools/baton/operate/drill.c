@@ -5,6 +5,8 @@
 #include "base/date.h"
 
 #include <string.h>
+#include <strings.h>
+#include <unistd.h>
 
 static const char *local_time(const char *utc, char *text, size_t size)
 {
@@ -85,6 +87,46 @@ static int planned(const struct args *args, json_t *request)
     return BATON_DONE;
 }
 
+static int ask_about_reset(const struct args *args, const char *node)
+{
+    char line[16] = "";
+
+    if (args->json || isatty(STDIN_FILENO) != 1) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "nothing was done: to accept that %s is fenced, add --yes, or run the command on a "
+            "terminal",
+            node);
+    }
+    fprintf(stderr, "Fence %s now? [y/N] ", node);
+    if (fgets(line, sizeof line, stdin) == NULL ||
+        (strcasecmp(line, "y\n") != 0 && strcasecmp(line, "yes\n") != 0)) {
+        return print_error(args, BATON_REFUSED, "refused", "nothing was done: the answer was no");
+    }
+    return BATON_DONE;
+}
+
+/* Shows the warning. `request` then names the node, so that batond resets no other one if the
+ * service moves before the answer. Returns the exit code. */
+static int confirm_fence_drill(const struct args *args, json_t *request)
+{
+    json_t *preview = move_request(args, "drill"), *answer;
+    int code;
+
+    json_object_set_new(preview, "fence", json_true());
+    json_object_set_new(preview, "dry_run", json_true());
+    answer = client_ask(args, preview, &code);
+    if (answer == NULL) {
+        return code;
+    }
+    fprintf(stderr, "WARNING: %s\n", text_at(answer, "text"));
+    code = args->yes ? BATON_DONE : ask_about_reset(args, text_at(answer, "active_node"));
+    json_object_set_new(request, "fence", json_true());
+    json_object_set(request, "node", json_object_get(answer, "active_node"));
+    json_decref(answer);
+    return code;
+}
+
 int command_drill(const struct args *args)
 {
     json_t *request, *answer;
@@ -98,10 +140,20 @@ int command_drill(const struct args *args)
             args, BATON_USAGE, "usage",
             "--at, --cancel and --wait exclude each other: give only one");
     }
+    if (args->test_fence && (args->at != NULL || args->cancel)) {
+        return print_error(
+            args, BATON_USAGE, "usage",
+            "a fence drill can't be planned: leave out --at and --cancel");
+    }
     if (args->at != NULL && datetime_ahead(args->at, datetime_now(), &at_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--at %s", error.text);
     }
     request = move_request(args, "drill");
+    code = args->test_fence ? confirm_fence_drill(args, request) : BATON_DONE;
+    if (code != BATON_DONE) {
+        json_decref(request);
+        return code;
+    }
     if (args->wait) {
         json_object_set_new(request, "wait", json_true());
         return move_follow(args, request);

@@ -22,7 +22,7 @@
  * 40 on only where nobody has the group in hand and nothing runs beside the owner. */
 #define OWN_ROW                                                                                    \
     (DECISION_UNPROVEN | DECISION_FAILED_STOP | DECISION_STARTING | DECISION_UPKEEP |              \
-     DECISION_LEASE_FREE | DECISION_LEASE_UNUSED)
+     DECISION_LEASE_FREE | DECISION_LEASE_UNUSED | DECISION_DRILL)
 #define KNOWN (BUSY | UNSURE | OWN_ROW)
 #define ALONE (KNOWN | PAUSED | OTHER)
 
@@ -39,6 +39,7 @@ static const struct decision_row rows[] = {
     { 16, DECISION_FAILED_STOP,     BUSY | UNSURE,                                  DECISION_TELL,   DECISION_THAT_ONE,   "a stop has failed; Baton tries it again every 30 s" },
     { 17, DECISION_STARTING,        BUSY | UNSURE,                                  DECISION_WAIT,   DECISION_THAT_ONE,   "a resource is starting; Baton waits until its timeout" },
     { 18, DECISION_UPKEEP,          BUSY | UNSURE,                                  DECISION_REPAIR, DECISION_THAT_ONE,   "nothing else is to be done, so Baton repairs what this node needs to serve" },
+    { 19, DECISION_DRILL,           BUSY | UNSURE,                                  DECISION_FENCE,  DECISION_THAT_ONE,   "an operator tests the fence, so Baton fences the active node and does not stop it" },
     { 20, SERVES | OTHER,           KNOWN | FENCEABLE,                              DECISION_STOP,   DECISION_OTHER_ONE,  "the service also runs on another server; Baton stops it there, even in a pause" },
     { 21, OTHER | FENCEABLE,        KNOWN | OUT,                                    DECISION_FENCE,  DECISION_IN_THE_WAY, "the service may run twice, and Baton can't see or stop one of the servers" },
     { 22, UNSEEN | OTHER,           KNOWN | PAUSED | FENCEABLE,                     DECISION_STOP,   DECISION_OTHER_ONE,  "the active node may still serve, so Baton stops the service on the other server" },
@@ -97,6 +98,7 @@ static const struct {
     {"upkeep", "the policy has a remediation that may run on any node, and no other row acts"},
     {"lease-free", "among peers: this node may still serve, but the lease is free"},
     {"lease-unused", "among peers: this node has a lease that it has given up"},
+    {"drill", "a fence drill moves the service, and the active node would be stopped next"},
 };
 
 static const char *const order_names[DECISION_ORDERS] = {

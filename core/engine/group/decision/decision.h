@@ -45,8 +45,9 @@ enum decision_fact {
     DECISION_UPKEEP = 1 << 18,
     DECISION_LEASE_FREE = 1 << 19,
     DECISION_LEASE_UNUSED = 1 << 20,
+    DECISION_DRILL = 1 << 21,
 };
-#define DECISION_FACTS 21
+#define DECISION_FACTS 22
 
 enum decision_order {
     DECISION_WAIT = 0,

@@ -224,6 +224,9 @@ static unsigned find_node_fact(
     if (s->lease_free || s->lease_unused) {
         return s->lease_free ? DECISION_LEASE_FREE : DECISION_LEASE_UNUSED;
     }
+    if (s->drilled && row->order == DECISION_STOP && facts->server[row->server] == node && alone) {
+        return DECISION_DRILL;
+    }
     if (s->stop_rests) {
         if (row->order == DECISION_STOP && facts->server[row->server] == node) {
             return DECISION_FAILED_STOP;

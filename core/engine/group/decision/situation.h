@@ -29,6 +29,7 @@ struct situation_server {
     bool starting;    /* a resource is starting, within its timeout */
     bool upkeep;      /* the policy has a remediation for it that may run on any node */
     bool lease_free, lease_unused; /* see the facts of these names */
+    bool drilled; /* it owns the group, and an operator wants it fenced in place of a stop */
 };
 
 struct situation {

@@ -242,7 +242,7 @@ enum baton_err group_may(
         admit_leaving(group, node, error) != BATON_OK ||
         may_start(group, node, error) != BATON_OK ||
         (!group->shadow &&
-         admit_intent(group, (struct group_intent){kind, node, false}, error) != BATON_OK)) {
+         admit_intent(group, (struct group_intent){kind, node, false, false}, error) != BATON_OK)) {
         return BATON_REFUSED;
     }
     facts |= (event == FSM_PROMOTE ? FSM_OWNER_GONE : 0u) | (last ? FSM_FORCED : 0u);

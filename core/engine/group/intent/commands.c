@@ -26,7 +26,8 @@ enum baton_err commands_propose(
     }
     intent_set(
         g, fx,
-        (struct group_intent){promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK, node, false},
+        (struct group_intent){promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK, node, false,
+                              false},
         ev->u.propose.why);
     if (g->alerts.wants == g->intent.kind) {
         alert_drop(g);
@@ -49,9 +50,11 @@ enum baton_err commands_remedy(
 /* ---- The operator's commands ---- */
 
 static enum baton_err move_to(
-    struct group *g, struct group_effects *fx, int node, bool back, bool force, const char *why,
-    struct baton_error *error)
+    struct group *g, struct group_effects *fx, int node, const struct group_event *ev,
+    const char *why, struct baton_error *error)
 {
+    bool back = ev->u.operator.command == GROUP_CMD_FAILBACK, force = ev->u.operator.force;
+    bool fences = ev->u.operator.command == GROUP_CMD_FENCE_DRILL && g->rules.drill_fence> 0;
     const struct group_node *n = &g->node[node];
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     enum group_move_kind kind = GROUP_MOVE_FAILOVER;
@@ -64,7 +67,7 @@ static enum baton_err move_to(
             error, BATON_REFUSED, "%s: %s; when that is over: baton maintenance %s %s --end",
             n->name, n->maintenance, g->name, n->name);
     }
-    if (admit_intent(g, (struct group_intent){kind, node, true}, error) != BATON_OK) {
+    if (admit_intent(g, (struct group_intent){kind, node, true, fences}, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if ((n->fit != GROUP_YES || n->state != FSM_STANDBY) && !force) {
@@ -82,7 +85,7 @@ static enum baton_err move_to(
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].stop_fails = 0;
     }
-    intent_set(g, fx, (struct group_intent){kind, node, true}, why);
+    intent_set(g, fx, (struct group_intent){kind, node, true, fences}, why);
     if (g->hold == GROUP_HOLD_ASK) {
         hold_end(g, fx, why);
     }
@@ -153,7 +156,7 @@ static enum baton_err command_move(
             "%s is not preferred over %s: `baton failover %s --to %s` moves it", g->node[node].name,
             g->node[g->owner].name, g->name, g->node[node].name);
     }
-    return move_to(g, fx, node, back, ev->u.operator.force, why, error);
+    return move_to(g, fx, node, ev, why, error);
 }
 
 static enum baton_err command_pause(
@@ -308,6 +311,7 @@ enum baton_err commands_operator(
     switch (ev->u.operator.command) {
     case GROUP_CMD_FAILOVER:
     case GROUP_CMD_FAILBACK:
+    case GROUP_CMD_FENCE_DRILL:
         return command_move(g, fx, ev, why, error);
     case GROUP_CMD_PAUSE:
         return command_pause(g, fx, why, error);

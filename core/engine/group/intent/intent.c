@@ -48,7 +48,7 @@ void intent_load(struct group *g, const struct group_open_move *open)
     if (group_is_handover((enum group_move_kind)open->kind) && open->target != GROUP_NOBODY &&
         !g->shadow) {
         g->intent = (struct group_intent){(enum group_move_kind)open->kind, open->target,
-                                          open->by_operator};
+                                          open->by_operator, false};
         g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
         move_init(g, g->intent.kind, open->target, RESUMED);
         g->move.id = open->id;

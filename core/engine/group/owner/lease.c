@@ -176,7 +176,7 @@ static void follow_own(struct group *g, struct group_effects *fx)
     }
     g->pause_at_ms = g->now_ms + GROUP_FINISH_MS;
     intent_set(
-        g, fx, (struct group_intent){kind, p->self, false},
+        g, fx, (struct group_intent){kind, p->self, false, false},
         again ? "it is stopped, and the store still names this node" : p->why);
 }
 

@@ -106,6 +106,12 @@ static const struct {
      {"files may be DOWN. On server01, the probe disk fails"}},
     {"generic-address", "at(60, jam_service 'server02', failover())", 64, 80,
      {"\"serves\":\"no\"", "On server02, vsftpd.service has been starting for"}},
+    {"two-machines", "at(60, crash 'server01')", 100, 150,
+     {"files runs on server02.", "server02 is the controller's own machine: if it dies, nothing fails over."}},
+    {"two-machines", "at(60, failover())", 70, 100,
+     {"nothing fails over. To move the service away: baton failover files", "\"is_controller\":true"}},
+    {"two-machines", "at(60, crash_service 'server02')", 20, 100,
+     {"files runs on server01. server02 is ready.\n"}},
     /* clang-format on */
 };
 

@@ -227,6 +227,50 @@ TEST(it_is_refused_where_a_move_would_be)
     tells("[drilled]");
 }
 
+static void start_with_fence(const char *kind)
+{
+    static struct world_pair attribute = {"kind", NULL};
+    static const struct site_element fence = {"fence", "baton.xml", 1, 1, 0, &attribute, NULL};
+
+    attribute.value = kind;
+    site.n_fences = 1;
+    site.fence = &fence;
+    start();
+    pass(30000);
+}
+
+static enum baton_err drill_fence(int node)
+{
+    return controller_command(controller, GROUP_CMD_FENCE_DRILL, node, false, "test", NULL, &error);
+}
+
+TEST(a_fence_drill_warns_of_the_active_node_and_fences_no_other)
+{
+    char warning[CONTROLLER_WARNING_MAX];
+
+    start_with_fence("hook");
+    ck_assert_msg(
+        controller_preview_fence_drill(controller, warning, &error) == BATON_OK, "%s", error.text);
+    ck_assert_ptr_nonnull(strstr(warning, "the active node server01 will be SWITCHED OFF"));
+    ck_assert_int_eq(drill_fence(1), BATON_REFUSED);
+    ck_assert_ptr_nonnull(strstr(error.text, "that is server01 now"));
+    sim_thing(&sim->node[1], "disk")->up = false;
+    pass(2000);
+    ck_assert_int_eq(controller_preview_fence_drill(controller, warning, &error), BATON_REFUSED);
+    ck_assert_int_eq(drill_fence(0), BATON_REFUSED);
+    ck_assert_ptr_nonnull(strstr(error.text, "no standby is fit"));
+    ck_assert(sim->node[0].on);
+}
+
+TEST(a_fence_drill_fails_if_the_node_never_boots)
+{
+    start_with_fence("hook");
+    ck_assert_msg(drill_fence(0) == BATON_OK, "%s", error.text);
+    pass(1000000);
+    tells("was not moved back to server01: it has not reported a new boot ID");
+    ck_assert_int_eq(owner(), 1);
+}
+
 TEST(a_shadow_makes_none)
 {
     shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));

@@ -55,7 +55,7 @@ TEST(one_row_for_each_set_of_facts)
         ck_assert_msg(matches == 1, "%d rows for:%s", matches, words(facts));
         ck_assert_ptr_eq(decision_take(facts), match);
     }
-    ck_assert_uint_eq(possible, 7 * 1712);
+    ck_assert_uint_eq(possible, 8 * 1712);
 }
 
 /* Nothing may be started where the owner can't be told to be stopped, or is no longer the only

@@ -216,6 +216,17 @@ TEST(a_drill_is_planned_shown_and_taken_back)
     cli_ends(2);
 }
 
+TEST(a_fence_drill_needs_a_fence_and_is_never_planned)
+{
+    cli_run("drill mail --fence --yes");
+    cli_ends(1);
+    cli_says("mail has no fence");
+    cli_says_not("WARNING");
+    cli_run("drill mail --fence --yes --at +1h");
+    cli_ends(2);
+    cli_says("can't be planned");
+}
+
 TEST(history_is_asked_for_by_all_its_filters)
 {
     cli_run("history mail --node server02 --kind blocked --search refused --probe smtp --until 1h");
@@ -578,7 +589,7 @@ TEST(the_decisions_are_printed_without_a_daemon)
     cli_says("a table, not a graph");
     cli_run("fsm --decisions --json");
     json = as_json();
-    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 21);
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 22);
     ck_assert_uint_gt(json_array_size(json_object_get(json, "rows")), 20);
     json_decref(json);
 }

@@ -1,0 +1,120 @@
+/* A fence drill: a drill (drill.c) whose first move fences the active node in place of a stop. It
+ * passes only if that node has booted again. */
+#include "internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static bool uses_watcher(const struct group *g)
+{
+    return g->rules.drill_fence == g->rules.self_fence;
+}
+
+/* The watcher of a Windows node kills the services, and never resets the machine. */
+static bool only_kills(const struct controller *c, int node)
+{
+    const char *transport = policy_of_site(c->policy)->node[node].transport;
+
+    return uses_watcher(c->group) && strcmp(transport, "ssh") != 0;
+}
+
+/* The probe is that of lua/fences/fence_self.lua. */
+static enum baton_err check_watcher(const struct group *g, struct baton_error *error)
+{
+    const char *detail = "";
+
+    for (int i = 0; i < g->rules.n_probes; i++) {
+        if (strcmp(g->rules.probe[i].name, "watcher") == 0) {
+            detail = g->node[g->owner].health[i].detail;
+        }
+    }
+    if (strncmp(detail, "armed", strlen("armed")) == 0) {
+        return BATON_OK;
+    }
+    return baton_fail(
+        error, BATON_REFUSED, "self-fencing is not armed on %s: %s. See `baton preflight %s`",
+        g->node[g->owner].name, detail, g->name);
+}
+
+enum baton_err drill_fence_admit(const struct controller *c, int node, struct baton_error *error)
+{
+    const struct group *g = c->group;
+
+    if (drill_may_ever(c, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    if (g->rules.drill_fence == 0) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s has no fence%s: add a <fence>; see baton-fencing(7)", g->name,
+            g->rules.n_fences > 0 ? " that resets a node or switches it off" : "");
+    }
+    if (group_admit_move(g, false, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    if (g->owner == GROUP_NOBODY || (node != GROUP_NOBODY && node != g->owner)) {
+        return baton_fail(
+            error, BATON_REFUSED, "a drill fences only the active node, and that is %s now",
+            group_node_name(g, g->owner));
+    }
+    if (policy_of_site(c->policy)->is_controller[g->owner]) {
+        return baton_fail(
+            error, BATON_REFUSED,
+            "%s is the controller's own machine, and nobody would take over after its reset: first "
+            "run `baton failover %s`",
+            g->node[g->owner].name, g->name);
+    }
+    if (uses_watcher(g) && check_watcher(g, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    if (g->node[g->owner].known_boot == 0 && !only_kills(c, g->owner)) {
+        return baton_fail(
+            error, BATON_REFUSED, "%s has not reported its boot ID, so a reset could not be proven",
+            g->node[g->owner].name);
+    }
+    return BATON_OK;
+}
+
+enum baton_err controller_preview_fence_drill(
+    const struct controller *controller, char warning[CONTROLLER_WARNING_MAX],
+    struct baton_error *error)
+{
+    const struct group *g = controller->group;
+    int standby = GROUP_NOBODY;
+    const char *effect;
+
+    if (drill_fence_admit(controller, GROUP_NOBODY, error) != BATON_OK ||
+        drill_may_now(controller, &standby, error) != BATON_OK) {
+        return BATON_REFUSED;
+    }
+    effect = only_kills(controller, g->owner)
+                 ? "will have its services KILLED, and what they have not written is lost"
+             : uses_watcher(g) ? "will be RESET without a shutdown. Everything on it ends, and "
+                                 "data that is not on disk is lost"
+                               : "will be SWITCHED OFF or RESET without a shutdown. Everything on "
+                                 "it ends, and data that is not on disk is lost";
+    snprintf(
+        warning, CONTROLLER_WARNING_MAX,
+        "the active node %s %s. %s is down until the fence (%s) has ended and %s has started.",
+        g->node[g->owner].name, effect, g->name, g->rules.fence[g->rules.drill_fence - 1].name,
+        g->node[standby].name);
+    return BATON_OK;
+}
+
+enum group_answer drill_fence_is_proven(const struct controller *c)
+{
+    const struct drill *d = &c->drill;
+    const struct group_node *n = &c->group->node[d->says.home];
+
+    if (only_kills(c, d->says.home) || n->known_boot != d->boot) {
+        return GROUP_YES;
+    }
+    return n->boot != 0 && n->serving != GROUP_UNSURE && n->serving_seen_ms > d->over_ms
+               ? GROUP_NO
+               : GROUP_UNSURE;
+}
+
+const char *drill_fence_describe_proof(const struct controller *c)
+{
+    return only_kills(c, c->drill.says.home) ? "has fenced itself"
+                                             : "was fenced, and has booted again";
+}
