@@ -5,7 +5,8 @@ local power_switch = require "power_switch"
 
 local fence_hook = {}
 
--- The programs in fence-status.d exit with 0 if the node is off. Any other code may mean on, or an error.
+-- The programs in fence-status.d exit with 0 if the node is off. Any other result may mean on, or an error, and the
+-- fence works without them, so only a false "off" fails the check.
 local function make_check(element, level)
     return check { name = "fence-" .. element.number, title = "the fence hook does not take it for off",
         advice = "correct the programs in fence-status.d; see baton-hooks(7)",
@@ -13,8 +14,6 @@ local function make_check(element, level)
             local result = level.status(node)
             if result.ok and power_switch.answers(node) then
                 return false, "fence-status reports the server off, but it answers"
-            elseif result.unknown and not (result.detail:find "no hook") then
-                return false, "can't get the status: " .. result.detail
             end
             return true, result.ok and "it is off" or result.detail
         end }
