@@ -8,7 +8,6 @@ local watcher_linux = {}
 local COMMON = script_file "watcher/common.sh" .. "\n"
 local WATCH  = COMMON .. script_file "watcher/watch.sh"
 local ARM    = COMMON .. script_file "watcher/arm.sh"
-local RENEW  = COMMON .. script_file "watcher/renew.sh"
 local DISARM = COMMON .. script_file "watcher/disarm.sh"
 local REVOKE = script_file "watcher/revoke.sh"
 
@@ -24,7 +23,7 @@ function watcher_linux.arm(lease, grant)
 end
 
 function watcher_linux.renew(_, grant, stamp)
-    return { command = remote.shell(RENEW, group.name, grant, stamp) }
+    return { command = remote.as_root { "baton:renew", tostring(grant), tostring(stamp) } }
 end
 
 function watcher_linux.disarm(lease, grant)

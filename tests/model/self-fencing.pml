@@ -154,7 +154,7 @@ active proctype world()
         :: d_step { FREE && !HAS(no_autostart) && service == off && watcher == absent -> service = runs }
         :: d_step { FREE && !HAS(no_suspend) && WATCHES -> is_suspended = !is_suspended }
 
-        /* ---- Its watcher: watch.sh and renew.sh ---- */
+        /* ---- Its watcher: watch.sh, and renew_lease of node.sh ---- */
         :: d_step { FREE && ON_A && WATCHES -> watcher = hung; left = 1; lose_echo(); lose_mkdir() }
         :: d_step { FREE && !HAS(no_restart) && watcher == hung -> watcher = armed; left = T }
         :: d_step { ON_A && WATCHES && left == 0 ->

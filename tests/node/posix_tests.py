@@ -222,6 +222,24 @@ def test_addresses(shell):
     assert answer.code == 3 and b'missing0' in answer.err, answer
 
 
+def test_only_a_past_stamp_of_the_held_grant_renews_a_lease(shell):
+    session, header, grant, base = connect(shell), scope(), 2 * 10 ** 16, 10 ** 15
+    state = Path('/run/baton-watcher') / header['scope'].split('@')[0]
+    renew = lambda *numbers: session.request(words('baton:renew', *map(str, numbers)), **header)
+    equal(renew(grant, base).out, b'none')
+    state.mkdir(parents=True)
+    for name, value in {'grant': grant, 'share': 1, 'controller': 1}.items():
+        (state / name).write_text(f'{value}\n')
+    word, held, stamp, _ = renew(grant, base).out.split()
+    equal((word, int(held)), (b'armed', grant))
+    for numbers in (grant + 1, int(stamp)), (grant, int(stamp) + 10 ** 6), (grant, 'x'):
+        renew(*numbers)
+        equal((state / 'controller').read_text(), '1\n')
+    (state / 'stopping').touch()
+    equal(renew(grant, int(stamp)).out.split()[0], b'stopping')
+    equal(int((state / 'controller').read_text()), int(stamp) - base)
+
+
 def test_the_fingerprint_shows_units_processes_and_listeners(shell):
     session, process = connect(shell, env={'PATH': f'/run/{shell}:/usr/bin'}), subprocess.Popen(['sleep', '60'])
     command, listener = words('baton:fingerprint', f'pid={process.pid}', 'port=7001'), socket.socket()

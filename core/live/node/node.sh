@@ -540,6 +540,24 @@ read_fingerprint() {
     done
 }
 
+# ---- The lease of self-fencing ------------------------------------------------------------------
+
+# renew_lease GRANT STAMP: the built-in command baton:renew. It starts no process, because a node
+# that is overloaded must not lose its lease. STAMP is from an earlier report, so a request that
+# arrives late extends nothing. lua/scripts/watcher/common.sh describes the files and the report.
+renew_lease() {
+    is_number "$1" && is_number "$2" || return
+    state=/run/baton-watcher/${scope%@*} stamp=$(($2 - 1000000000000000)) output=none word=armed
+    read -r held <"$state/grant" || return 0
+    read -r renewed <"$state/share" || return
+    read_clock
+    clock=$((now / 10))
+    [ "$held" != "$1" ] || [ $stamp -le 0 ] || [ $stamp -gt $clock ] ||
+        echo $stamp >"$state/controller" || return
+    [ ! -e "$state/stopping" ] || word=stopping
+    output="$word $held $((1000000000000000 + clock)) $(((clock - renewed) / 100))"
+}
+
 # ---- Requests -----------------------------------------------------------------------------------
 
 # At most 18 digits, which every shell can compare.
@@ -628,6 +646,7 @@ dispatch_request() {
     [ "$verb" != run ] || {
         case $changes:$variables:$1 in
         0:1:BATON_TIMEOUT_MESSAGE=*) run_bounded "$@" ;;
+        0:0:baton:renew) renew_lease "$2" "$3" || code=1 ;;
         *) run_command "$@" ;;
         esac
         return

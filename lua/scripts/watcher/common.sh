@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2034  # for the script that follows
-# Comes before watch.sh, arm.sh, renew.sh and disarm.sh. $1 is the group. The state of its watcher is in $state:
+# Comes before watch.sh, arm.sh and disarm.sh. $1 is the group. The state of its watcher is in $state:
 #
 #   grant       the number of the grant. The machine is reset if the watcher ends while this file exists
-#   controller  the last stamp that the controller has echoed
+#   controller  the last stamp that the controller has echoed; see renew_lease in node.sh
 #   share       the time before the last mkdir that has succeeded
 #   stopping    the node has stopped the resources by itself, or is doing so. node.sh admits no start
 #   barred      when it began with that, in milliseconds. node.sh admits no start that was sent earlier
