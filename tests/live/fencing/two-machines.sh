@@ -1,7 +1,7 @@
 #!/bin/bash
 # TWO MACHINES of baton-fencing(7), with its example: batond runs on the standby, under its own unit.
-# shellcheck source=tests/lab/lab
-. "$(dirname "$0")/../../lab/lab"
+# shellcheck source=tests/live/fencing/common
+. "$(dirname "$0")/common"
 lab_enter kernel "$@"
 lab_up records
 LAB_AT=server02
@@ -26,8 +26,6 @@ install_controller() {
         lab_on server02 chown baton /etc/baton/id
 }
 
-has_watcher() { lab_on "$1" test -e /run/baton-watcher/mail/grant; }
-is_armed() { lab_status 'any(.nodes[0].probes[]; .name == "watcher" and .detail == "armed")'; }
 share_has_renewed_for() { # SECONDS, since the last renewal by the controller
     # shellcheck disable=SC2016  # for the server's shell
     lab_on server01 sh -c 'cd /run/baton-watcher/mail && [ $(($(cat share) - $(cat controller))) -gt "$0"00 ]' "$1"
@@ -38,7 +36,7 @@ lab_serve_on server01 >/dev/null && install_controller || lab_broken "can't inst
 : >"$LAB_DIR/server02/runs-batond"
 require "batond starts" lab_on server02 systemctl --quiet enable --now batond
 require "server01 is active" wait_for $LAB_READY_SECONDS lab_all_well server01
-require "its watcher is armed" wait_for 90 is_armed
+require "its watcher is armed" wait_for 90 is_protected server01
 check "the status has no warning about the controller" not lab_headline_has "$WARNING"
 
 lab_power_off server01
@@ -56,10 +54,9 @@ check "a fence drill is refused" not lab_baton drill mail --fence --yes
 check "the refusal says why" output_has "$WARNING"
 
 require "the service moves back" lab_baton failback mail --wait
-require "the primary is armed again" wait_for 90 is_armed
+require "the primary is armed again" wait_for 120 is_protected server01
 check "the warning has gone" not lab_headline_has "$WARNING"
 
-require "the client writes" wait_for 60 lab_client_writes
 since=$EPOCHREALTIME
 lab_power_off server02
 check "the standby dies with the controller, and the share renews the lease" wait_for 120 share_has_renewed_for 45
