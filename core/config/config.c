@@ -232,6 +232,7 @@ static uint32_t hash_token_directory(
     return (uint32_t)(hash ^ hash >> 32);
 }
 
+/* A node at a loopback address is reached through a forwarded port, so that does not count. */
 static bool is_own_address(const char *text)
 {
     struct ifaddrs *all = NULL;
@@ -239,7 +240,8 @@ static bool is_own_address(const char *text)
     int family = text != NULL && strchr(text, ':') != NULL ? AF_INET6 : AF_INET;
     bool found = false;
 
-    if (text == NULL || inet_pton(family, text, &wanted) != 1 || getifaddrs(&all) != 0) {
+    if (text == NULL || strncmp(text, "127.", 4) == 0 || strcmp(text, "::1") == 0 ||
+        inet_pton(family, text, &wanted) != 1 || getifaddrs(&all) != 0) {
         return false;
     }
     for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {

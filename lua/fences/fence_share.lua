@@ -184,7 +184,7 @@ function fence_share.from_xml(element, list)
         r.stops_first = r.stops_first or r.address
     end
     local function run(node)
-        if node.transport == "local" then
+        if node.is_controller then
             return false, "the cut would lock the controller out of the file server"
         end
         local is_alone, why = has_no_clients(node)

@@ -79,7 +79,7 @@ end
 
 local function make_level(switch, restorer)
     local function run(node)
-        if node.transport == "local" then
+        if node.is_controller then
             return false, "the controller would switch its own machine off, and nobody would start the service"
         end
         local ends = now() + switch.timeout

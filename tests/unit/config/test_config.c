@@ -182,15 +182,15 @@ TEST_EACH(https_is_a_must_if_anything_speaks_of_it, COUNT(schemes))
     ck_assert_int_eq(site.node[0].login_port, schemes[_i].port);
 }
 
-TEST(the_controller_finds_its_own_node_by_transport_or_address)
+TEST(the_controller_is_the_local_node_and_not_one_behind_a_forwarded_port)
 {
     struct site site;
 
-    loads(GROUP(POLICY NODES "<node name='own' address='127.0.0.1' priority='3'><ssh/></node>\n"));
+    loads(GROUP(POLICY NODES "<node name='tunnel' address='127.0.0.1' priority='3'><ssh/></node>\n"));
     config_site(config, &config->group[0], &site);
     ck_assert(!site.is_controller[0]);
     ck_assert(site.is_controller[1]); /* <local/> */
-    ck_assert(site.is_controller[2]);
+    ck_assert(!site.is_controller[2]);
 }
 
 TEST(a_windows_node_is_reached_by_ssh)
