@@ -8,15 +8,15 @@ LAB_AT=server02
 
 # The example, with the lab's addresses, service and login, and the times of a slow guest.
 print_configuration() {
-    local pair settings=''
+    local pair elements=''
     for pair in "${LAB_SLOW_GUEST[@]}" sudo=true failback=false; do
-        settings+="<set name=\"${pair%%=*}\" value=\"${pair#*=}\"/>"
+        elements+="<set name=\"${pair%%=*}\" value=\"${pair#*=}\"/>"
     done
     sed -n '/example: config two-machines/,/^\.Ed/{/^\./!p}' "$LAB_ROOT/tools/man/baton-fencing.7" |
         sed "s,10\.9\.0\.100,$LAB_FLOATING,; s,10\.9\.0\.,$LAB_NET.1,; s,eth0,$LAB_INTERFACE,; s,/srv/mail,$LAB_SHARE,
             s,postfix.service\" port=\"25,records.service\" port=\"$SERVICE_PORT,
             s,user=\"root\",user=\"$LAB_LOGIN\" identity=\"id\" known-hosts=\"known_hosts\",
-            s,<fence .*,&<readiness enabled=\"no\"/><policy>$settings</policy>,"
+            s,<fence .*,&<readiness enabled=\"no\"/><policy>$elements</policy>,"
 }
 
 install_controller() {

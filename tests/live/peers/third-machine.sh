@@ -13,6 +13,7 @@ lab_enter systemd "$@"
 lab_load peers
 members=$2
 LAB_NODES=(server01 server02)
+# shellcheck disable=SC2034  # for tests/lab/peers
 [ "$members" = 3 ] || PEERS_MEMBERS=(server03)
 lab_up records
 peers_guard "${LAB_QUICK[@]}" every=1 settle=1
