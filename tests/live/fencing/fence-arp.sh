@@ -7,7 +7,7 @@ lab_up mail
 lab_configure() {
     lab_group_xml "$@" | sed 's/postfix-floating-ip.lua/default.lua/; /<share /d' | lab_configure_groups
 }
-preflight_says() { lab_baton preflight --json | grep -F "$1"; }
+preflight_says() { lab_baton preflight --json --config "$LAB_DIR/controller/baton.xml" | grep -F "$1"; }
 service_start server02
 lab_guard "${LAB_QUICK[@]}" fence=arp
 check "preflight finds that the standby hears the address" preflight_says "it hears the active node"
