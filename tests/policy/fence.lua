@@ -157,11 +157,13 @@ end)
 
 test("nlb: a service that can't be seen stopped would go on without its clients", function()
     local host = minihost.new {}
-    local node = host.node("server01", { holds = true })
+    local node = host.node("server01", { holds = true, serving = true })
     host.node "server02"
     local runs = true
     local mail = stub_resource(host, function() return runs end)
-    local level = host.require "fence".nlb { interface = "WAN", services = { mail } }
+    local level = host.require "fence".nlb { interface = "WAN" }
+    host.require "fence_levels".require_stopped(level,
+        { mail, seen = { [node] = { { state = "stopped" } } }, resources_on = function(list) return list end })
     equal({ level.run(node) }, { false, "MailService is running: it would keep running there without clients" })
     runs = nil
     equal({ level.run(node) }, { false, "can't say: no answer: it would keep running there without clients" })
