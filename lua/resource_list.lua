@@ -633,15 +633,11 @@ end
 
 --- Kill one resource, and wait until it is proven stopped.
 function List:kill(i, node, timeout)
-    local fence = self[i].exclusive and self.self_fence
-    if fence then
-        fence:observe_kill(node, false)
+    local function kill() return self:stop_by(resource.kill, i, node, timeout) end
+    if self.self_fence and self[i].exclusive then
+        return self.self_fence:observe_kill(node, kill)
     end
-    local done, why = self:stop_by(resource.kill, i, node, timeout)
-    if fence and done then
-        fence:observe_kill(node, true)
-    end
-    return done, why
+    return kill()
 end
 
 --- Write out what the node's kernel still holds for the share, then disarm its watcher. Waits.

@@ -105,14 +105,20 @@ function SelfFence:observe(node, began, grant, runs)
     end
 end
 
---- Take note of a kill. If a status shows a resource after a kill that has failed, the watcher of a Windows node would
---- fail too.
+--- Run a kill. If a status shows a resource after a kill that has not succeeded, the watcher of a Windows node would
+--- fail too. The kill may be cancelled at its deadline, so it is noted first. Waits.
 ---@param node Node
----@param has_succeeded boolean  false: it begins
-function SelfFence:observe_kill(node, has_succeeded)
+---@param kill fun(): boolean?, string?
+---@return boolean? done  as `kill` has returned it
+---@return string? why
+function SelfFence:observe_kill(node, kill)
     local state = self.nodes[node]
-    state.killed_at = remote.is_windows(node) and not has_succeeded and now() or nil
-    state.survives = state.killed_at and state.survives
+    state.killed_at = remote.is_windows(node) and now() or nil
+    local done, why = kill()
+    if done or done == nil and not state.survives then
+        state.killed_at, state.survives = nil, nil
+    end
+    return done, why
 end
 
 -- Echoes the last stamp unless the grant is revoked, and gets the next one. Returns as watcher.send does.
