@@ -111,8 +111,8 @@ if ((-not (Read-State 'grant')) -or (Find-Process (Read-State 'watcher'))) { exi
 Update-StopList
 Write-State 'watcher' "$PID $([Diagnostics.Process]::GetCurrentProcess().StartTime.ToFileTime())"
 $reason = Watch-Lease
+foreach ($name in 'password', 'grant') { Write-State $name '' }
 if ($reason) {
-    foreach ($name in 'password', 'grant') { Write-State $name '' }
     try { [Diagnostics.EventLog]::WriteEntry('Application', "Baton has stopped ${watcherName}: $reason", 'Warning') } catch { }
 }
 [Environment]::Exit(0)  # A runspace may still hang.
