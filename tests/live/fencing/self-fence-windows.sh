@@ -18,6 +18,7 @@ pwsh=$root/build/pwsh/bin/pwsh
 passed=0 lease=12 patience=120
 share='\\192.0.2.9\data' # On Linux that is a relative name: each host has a link of this name.
 key=registry/SOFTWARE/BatonWatcher.mail
+ready='.state == "Standby" and .healthy == "yes" and .status == "stopped"'
 modules=$work/home/.local/share/powershell/Modules # These come before those of PowerShell itself.
 
 ok() { # WHAT COMMAND…
@@ -39,7 +40,7 @@ has_passed() { [ "$(state "$1" "$2")" -gt $(($3 + 1500 * lease)) ]; } # NODE SOU
 writers_are() { [ "$(uniq "$work/share/written" | xargs)" = "$1" ]; }
 status_says() { sleep 0.5; ask status --json | jq -e "[.groups[0].nodes[] | select(.name == \"$1\") | $2] | any"; }
 probe_says() { status_says "$1" ".probes[] | select(.name == \"watcher\") | .detail | test(\"$2\")"; }
-is_guarded() { probe_says "$1" '^armed' && status_says "$1" '.state == "Active"' && status_says "$2" '.healthy == "yes"'; }
+is_guarded() { probe_says "$1" '^armed' && status_says "$1" '.state == "Active"' && status_says "$2" "$ready"; }
 preflight_says() {
     "$build/tools/baton/baton" preflight --config "$work/baton.xml" --json |
         jq -r '.groups[0].checks[] | select(.name == "self-fencing") | "\(.node) \(.outcome) \(.detail)"' >"$work/preflight.log"
