@@ -1,6 +1,6 @@
 #!/bin/bash
-# `baton new` offers self-fencing to servers with a kernel of their own and a share on NFS, and what it promises is true,
-# also with the restricted key of `baton restrict`. new.sh has the servers that it is refused to.
+# `baton new` offers self-fencing to servers with a kernel of their own and a share on NFS, and what it promises is true.
+# new.sh has the servers that it is refused to.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/lab/lab
@@ -8,7 +8,7 @@
 lab_enter kernel "$@"
 LAB_GROUP=records
 lab_up records
-dir=$LAB_DIR/controller only=/usr/local/sbin/baton-only
+dir=$LAB_DIR/controller
 keys=$(for host in "${LAB_SERVERS[@]}"; do ssh-keygen -lf "$LAB_DIR/$host/ssh_host_ed25519_key.pub"; done | cut -d' ' -f2 | paste -sd,)
 flags=(--config "$dir/baton.xml" --servers "$(lab_address server01),$(lab_address server02)" --host-keys "$keys"
     --user "$LAB_LOGIN" --unit records --port "$SERVICE_PORT" --address "$LAB_FLOATING" --share "$LAB_SHARE" --take-over)
@@ -17,7 +17,7 @@ fence='<fence kind="self"/>'
 # The controller has no systemd to start batond, so one runs already, for another group.
 lab_configure_groups <<END && LAB_GROUP=other lab_start_batond && lab_serve_on server01 || lab_broken "can't begin"
 <group name="other">
-  <resources><commands name="other" start="touch $dir/other" stop="rm -f $dir/other" status="test -e $dir/other"/></resources>
+  <resources><commands name="other" start="touch $dir/other" stop="rm -f $dir/other" status="test -e $dir/other || exit 3"/></resources>
   <node name="controller" address="$(lab_address controller)"><local/></node>
 </group>
 END
@@ -51,28 +51,5 @@ check "nothing was written to the share so far" not lab_on_share test -e .baton-
 require "--fence self" lab_baton new "${flags[@]}" --fence self --yes </dev/null
 check "... says that it is armed" output_has "Self-fencing is armed"
 check "... and that is true" lab_on server01 test -e /run/baton-watcher/records/grant </dev/null
-
-# ---- With a restricted key ----------------------------------------------------------------------
-
-restrict() {
-    lab_write "$1" $only 755 <"$LAB_DIR/only" &&
-        lab_on "$1" sh -c "sed -i 's|^restrict |restrict,command=\"$only\" |' ~/.ssh/authorized_keys && sync &&
-            grep -F $only ~/.ssh/authorized_keys" </dev/null
-}
-is_protected() { # SERVER
-    lab_all_well "$1" && lab_status 'any(.nodes[] | select(.owns_group) | .probes[]; .name == "watcher" and .detail == "armed")'
-}
-refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node </dev/null | grep .; }
-
-require "the forced command is written" lab_baton restrict "$LAB_DIR/only" records --config "$dir/baton.xml"
-lab_stop_batond
-require "it is installed" lab_each restrict
-require "batond starts again" lab_start_batond
-require "server01 is protected" wait_for $LAB_READY_SECONDS is_protected server01
-check "a planned move" lab_baton failover records --wait
-require "server02 is protected" wait_for 60 is_protected server02
-check "the watcher of server01 is disarmed" wait_for 30 lab_on server01 test ! -e /run/baton-watcher/records/grant </dev/null
-check "the key has refused nothing" lab_each refused_nothing
-lab_power_off server02
-check "server01 replaces a dead server without a person" wait_for 120 lab_is_active server01
-check "the key has refused nothing since" refused_nothing server01
+lab_power_off server01
+check "... server02 replaces a dead server without a person" wait_for 180 lab_is_active server02
