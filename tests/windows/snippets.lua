@@ -58,8 +58,10 @@ local made = {
         end
     end,
     file_server = function(_, m)
-        local spec = { server = "nas01", windows = true, addresses = { server01 = "10.9.0.1 fe80::1" } }
-        return function(node) return m.run(spec, node, "cut", {}), m.covers(spec, node) end
+        return function(node)
+            local addresses = { [node] = "10.9.0.1 fe80::1" }
+            return m.check { server = "nas01", system = "windows", timeout = 5, addresses = addresses }.run(node)
+        end
     end,
     watcher_windows = function(_, m)
         local lease = { share = HOSTILE, node = HOSTILE, seconds = 20, watchdog = 5 }
@@ -148,7 +150,7 @@ local function not_come_by(name)
 end
 
 -- What nodes answer, where more is asked after a good answer only.
-local ANSWERS = { preflight = {}, shared_folder = {},
+local ANSWERS = { preflight = {}, file_server = {}, shared_folder = {},
     smartermail_checks = { out = "domainlist.xml\r\n" } }
 
 local list = io.popen("grep -rlE 'require \"(powershell|cross_platform)\"' " .. minihost.root .. "/lua")
