@@ -7,8 +7,9 @@ lab_up records
 lab_serve_on server01 && lab_configure "${LAB_QUICK[@]}" fence=self || lab_broken "can't start the service"
 only=/usr/local/sbin/baton-only
 
+# The file goes through the guest's /lab: so much input can stall its console.
 restrict() {
-    lab_write "$1" $only 755 <"$LAB_DIR/only" &&
+    cp "$LAB_DIR/only" "$LAB_DIR/$1/guest/" && lab_on "$1" install /lab/only $only </dev/null &&
         lab_on "$1" sh -c "sed -i '/^admin/s|ALL\$|$only|' /etc/sudoers.d/admin &&
             sed -i 's|^|restrict,command=\"$only\" |' ~admin/.ssh/authorized_keys && sync" </dev/null
 }
