@@ -19,16 +19,20 @@ lab_up records
 peers_guard "${LAB_QUICK[@]}" every=1 settle=1
 
 has_stopped() { ! lab_has_address "$1" && ! lab_on "$1" systemctl --quiet is-active records; }
+is_untouched() { # SERVER: lab_untouched_since $since for that one alone, because a dead machine loses its own address
+    awk -v since="$since" -v host="$1" '$1 > since && $2 == host { print; changed = 1 } END { exit changed }' \
+        "$LAB_DIR/evidence/presence" && lab_await_answer 15 && lab_served_by "$1"
+}
 has_quorum() { lab_status 'any(.readiness.checks[]; .name == "etcd-quorum" and .outcome == "ok")'; }
 check "Baton accepts where etcd runs" wait_for 120 has_quorum
 
 since=$EPOCHREALTIME
 lab_power_off server03
 peers_outlast_lease
-check "the third machine dies, and the service is untouched" lab_untouched_since "$since"
+check "the third machine dies, and the service is untouched" is_untouched server01
 if [ "$members" = 1 ]; then
     check "a move is refused" not peers_move server01 server02
-    check "the refusal has stopped nothing" lab_untouched_since "$since"
+    check "the refusal has stopped nothing" is_untouched server01
 else
     check "the service can still move" peers_move server01 server02
     check "it can move back" peers_await_active 60 server02 && wait_for 60 peers_move server02 server01
@@ -47,7 +51,7 @@ require "the node is back as a standby" wait_for 90 lab_all_well server02
 since=$EPOCHREALTIME
 lab_power_off server01
 peers_outlast_lease
-check "the standby dies, and the service is untouched" lab_untouched_since "$since"
+check "the standby dies, and the service is untouched" is_untouched server02
 
 lab_power_off server03
 require "the third machine dies too, and the active node stops" wait_for 30 has_stopped server02
