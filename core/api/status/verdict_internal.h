@@ -17,8 +17,10 @@ bool verdict_add_start_failure(const json_t *node, struct verdict *verdict);
 /* Says what endangers the next failover, and returns true; false if nothing does. */
 bool verdict_judge_risks(const json_t *group, struct verdict *verdict);
 
-/* Adds a certificate that ends soon, or has ended, to whatever was found. */
+/* Adds a warning if the service runs on the controller's own machine. */
 void verdict_add_controller(const json_t *group, struct verdict *verdict);
+
+/* Adds a certificate that ends soon, or has ended, to whatever was found. */
 void verdict_add_certificates(const json_t *group, struct verdict *verdict);
 
 #define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)

@@ -54,7 +54,7 @@ static enum baton_err move_to(
     const char *why, struct baton_error *error)
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK, force = ev->u.operator.force;
-    bool fences = ev->u.operator.command == GROUP_CMD_FENCE_DRILL && g->rules.drill_fence> 0;
+    bool fences = g->rules.drill_fence > 0 && ev->u.operator.command == GROUP_CMD_FENCE_DRILL;
     const struct group_node *n = &g->node[node];
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     enum group_move_kind kind = GROUP_MOVE_FAILOVER;
