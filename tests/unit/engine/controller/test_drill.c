@@ -230,7 +230,8 @@ TEST(it_is_refused_where_a_move_would_be)
 static void start_with_fence(const char *kind)
 {
     static struct world_pair attribute = {"kind", NULL};
-    static const struct site_element fence = {"fence", "baton.xml", 1, 1, 0, &attribute, NULL};
+    static const struct site_element fence = {
+        .tag = "fence", .file = "baton.xml", .line = 1, .n_attributes = 1, .attribute = &attribute};
 
     attribute.value = kind;
     site.n_fences = 1;
