@@ -1,6 +1,7 @@
-return scenario "a fence drill lets the watcher kill, and moves back without a reset" {
+return scenario "a fence drill lets the watcher end the services, and moves back without a reset" {
     at(60, fence_drill()),
-    expect.said("the watcher kills the resources of server01", { from = 60, by = 85 }),
+    expect.said("is revoked", { by = 70 }),
+    expect.serves("nobody", { from = 80, to = 88 }),
     expect.serves("server02", { by = 200 }),
     expect.said "server01 has fenced itself",
     expect.serves("server01", { from = 480, to = 500 }),
