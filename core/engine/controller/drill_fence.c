@@ -18,17 +18,19 @@ static bool only_kills(const struct controller *c, int node)
     return uses_watcher(c->group) && strcmp(transport, "ssh") != 0;
 }
 
-/* The probe is that of lua/fences/fence_self.lua. */
+/* The probe is that of lua/fences/fence_self.lua. Its value is the length of an armed lease. */
 static enum baton_err check_watcher(const struct group *g, struct baton_error *error)
 {
     const char *detail = "";
+    double lease_s = 0;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (strcmp(g->rules.probe[i].name, "watcher") == 0) {
             detail = g->node[g->owner].health[i].detail;
+            lease_s = g->node[g->owner].health[i].value;
         }
     }
-    if (strncmp(detail, "armed", strlen("armed")) == 0) {
+    if (lease_s > 0) {
         return BATON_OK;
     }
     return baton_fail(

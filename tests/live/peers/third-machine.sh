@@ -19,10 +19,7 @@ lab_up records
 peers_guard "${LAB_QUICK[@]}" every=1 settle=1
 
 has_stopped() { ! lab_has_address "$1" && ! lab_on "$1" systemctl --quiet is-active records; }
-is_untouched() { # SERVER: lab_untouched_since $since for that one alone, because a dead machine loses its own address
-    awk -v since="$since" -v host="$1" '$1 > since && $2 == host { print; changed = 1 } END { exit changed }' \
-        "$LAB_DIR/evidence/presence" && lab_await_answer 15 && lab_served_by "$1"
-}
+is_untouched() { lab_untouched_since "$since" && lab_served_by "$1"; }
 has_quorum() { lab_status 'any(.readiness.checks[]; .name == "etcd-quorum" and .outcome == "ok")'; }
 check "Baton accepts where etcd runs" wait_for 120 has_quorum
 

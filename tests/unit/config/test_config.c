@@ -186,7 +186,8 @@ TEST(the_controller_is_the_local_node_and_not_one_behind_a_forwarded_port)
 {
     struct site site;
 
-    loads(GROUP(POLICY NODES "<node name='tunnel' address='127.0.0.1' priority='3'><ssh/></node>\n"));
+    loads(
+        GROUP(POLICY NODES "<node name='tunnel' address='127.0.0.1' priority='3'><ssh/></node>\n"));
     config_site(config, &config->group[0], &site);
     ck_assert(!site.is_controller[0]);
     ck_assert(site.is_controller[1]); /* <local/> */
