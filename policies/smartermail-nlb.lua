@@ -73,7 +73,7 @@ probes.neighbour = group.floating and nlb.address_probe { every = set.every }
 floating_ip.add_further(probes, { every = set.every, timeout = set.timeout, port = ports[1],
     another_has = nlb.another_has })
 
--- Remediation, and the fence levels. ----------------------- -------------------------------------
+-- Remediation, and the fence levels. -------------------------------------------------------------
 
 local repairs = {}
 if set.restarts > 0 then

@@ -58,6 +58,7 @@ static uint64_t mix_lifecycle(uint64_t hash, const struct sim *sim, const struct
 {
     hash = digest_mix(
         hash, (uint64_t)thing->job << 8 | (uint64_t)thing->hand << 16 |
+                  (uint64_t)thing->auto_restart << 19 |
                   (uint64_t)(thing->orphaned | thing->outside << 1 | thing->survives_stop << 2 |
                              thing->survives_kill << 3 | thing->loops << 4));
     if (thing->job != SIM_JOB_NONE) {

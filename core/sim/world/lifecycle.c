@@ -40,6 +40,10 @@ static void finish_job(struct sim *sim, int node, struct sim_thing *thing)
     } else {
         model_set(sim, node, thing, thing->job == SIM_JOB_STARTING);
     }
+    if (thing->auto_restart && thing->up) {
+        thing->auto_restart = false;
+        availability_count(sim, SERVE_BY_FAULT);
+    }
 }
 
 /* ---- Commands ---------------------------------------------------------------------------- */
@@ -48,6 +52,7 @@ bool lifecycle_start(struct sim *sim, int node, struct sim_thing *thing)
 {
     int64_t wait_ms = thing->queue_ms;
 
+    thing->auto_restart = false;
     if (thing->orphaned || thing->outside ||
         (sim->node[node].shuts_down && !sim_is_address(thing->name))) {
         return false;
@@ -133,6 +138,7 @@ void lifecycle_strike(
     case SIM_CRASH_LOOP:
         thing->loops = true;
         if ((thing->up && !thing->outside && !thing->orphaned) || thing->job == SIM_JOB_STARTING) {
+            thing->auto_restart = thing->auto_restart || thing->up;
             model_set(sim, node, thing, false);
             run_start(sim, node, thing);
         }

@@ -241,9 +241,10 @@ struct sim_thing {
     bool orphaned, outside; /* it is up, but its unit has failed; or does not know of it */
     bool port_checked;      /* a status check has seen it listen */
     enum sim_hand hand;
-    int64_t seen_ms; /* SEEN: since when */
-    int version;     /* of the commands that have started it: see edit_model.c */
-    bool optional;   /* an edit has added or removed it */
+    bool auto_restart; /* the service manager has begun its start, and no command */
+    int64_t seen_ms;   /* SEEN: since when */
+    int version;       /* of the commands that have started it: see edit_model.c */
+    bool optional;     /* an edit has added or removed it */
     /* Faults that are in force: */
     int64_t start_ms, stop_ms, queue_ms;
     bool survives_stop, survives_kill, loops;
