@@ -283,16 +283,19 @@ static const struct shipped {
     {"policies/postfix-floating-ip.lua", {{"failback_after", "5"}, {"restarts", "0"}}, 2},
     {"policies/default.lua", {{"name", "licensed.service"}, {"port", "7000"}}, 2},
     {"policies/default.lua", {{"name", "a.service"}, {"fence", "hook"}}, 2},
+    {"policies/smartermail-linux.lua", {{0}}, 0},
+    {"policies/smartermail-linux.lua", {{"fence", "hook"}, {"restarts", "0"}}, 2},
+    {"policies/smartermail-nlb.lua", {{0}}, 0},
+    {"policies/smartermail-nlb.lua", {{"fence", "hook"}, {"order", "service-first"}}, 2},
     {"policies/default.lua",
      {{"name", "a.service"}, {"fence", "agent agent=a server01/plug=1 server02/plug=2"}},
      2},
     {"policies/smartermail-linux.lua", {{"fence", "share server=nas01"}}, 1},
     {"policies/smartermail-nlb.lua", {{"fence", "share server=nas01"}}, 1},
-    {"policies/smartermail-linux.lua", {{0}}, 0},
-    {"policies/smartermail-linux.lua", {{"fence", "hook"}, {"restarts", "0"}}, 2},
-    {"policies/smartermail-nlb.lua", {{0}}, 0},
-    {"policies/smartermail-nlb.lua", {{"fence", "hook"}, {"order", "service-first"}}, 2},
+    {"policies/default.lua", {{"name", "a.service"}, {"fence", "self"}}, 2},
+    {"policies/smartermail-nlb.lua", {{"fence", "self"}}, 1},
 };
+#define FENCE_ROWS 5 /* the last ones; only a run of all tests has them */
 
 /* Leading pairs "name" and "port" are attributes of a <unit>; the others are settings. */
 static void configure(struct site *site, const struct shipped *shipped)
@@ -333,7 +336,9 @@ static void explore_shipped(const struct shipped *shipped, struct explore_setup 
 
 FIXTURE(.timeout_s = 1800)
 
-TEST_EACH(nothing_is_found_in_a_shipped_policy, count_rows(COUNT(shippeds)))
+TEST_EACH(
+    nothing_is_found_in_a_shipped_policy,
+    count_rows(COUNT(shippeds) - (stride() > 1 ? FENCE_ROWS : 0)))
 {
     bool longer = getenv("BATON_TEST_LONG") != NULL;
 
