@@ -430,6 +430,7 @@ function List:status(node, periodic)
     -- This is not a part of the start: it would lengthen the outage, and an adopted service had no start.
     -- The dry run of `baton restrict` gets an answer without a boot, and must see this request too.
     local is_due = statuses.boot == false or statuses.boot and runs and node.state == "Active"
+        and not (self.self_fence and self.self_fence:is_arming(node))
     if is_due and (seen.prepared_boot ~= statuses.boot or now() >= (seen.prepare_again_at or math.huge)) then
         -- Set first: a concurrent check must not send it too, and this one may reach its deadline meanwhile.
         seen.prepared_boot, seen.prepare_again_at = statuses.boot, now() + resource.status_timeout

@@ -151,6 +151,13 @@ function SelfFence:is_settled(node)
         and report.state == "armed" and report.grant == newest(lease) and self.nodes[node].armed_at > -math.huge
 end
 
+--- Is the watcher of the active node about to be armed? That also stores the stop list there.
+---@param node Node
+---@return boolean
+function SelfFence:is_arming(node)
+    return not (node.is_controller or group.paused or self:is_settled(node))
+end
+
 -- Returns the lease, with a grant that is not revoked and is in the journal.
 function SelfFence:issue_grant(node)
     local record, lease = self.list:start_record(), self:lease_of(node) or self:new_lease(node)

@@ -82,7 +82,6 @@ end
 ---@return string? why
 ---@return Result
 function watcher.arm(list, node, timeout, lease, grant)
-    local report, why, result
     if system.format_stop_list then
         local stop_list, refusal = system.format_stop_list(list:resources_on(node, true))
         if not stop_list then
@@ -90,9 +89,12 @@ function watcher.arm(list, node, timeout, lease, grant)
         end
         return true, run_request(node, timeout, "arm", lease, { grant }, system.arm(lease, grant, stop_list))
     end
-    local is_prepared = parallel(function() return shutdown.prepare(list, node, timeout) end,
-        function() report, why, result = watcher.send(node, timeout, "arm", lease, grant) end)
-    return is_prepared, report, why, result
+    -- The grant goes first, because a lease may be about to end. Two requests at once would need two sessions.
+    local report, why, result = watcher.send(node, timeout, "arm", lease, grant)
+    if result.unknown then
+        return nil, report, why, result
+    end
+    return shutdown.prepare(list, node, timeout), report, why, result
 end
 
 --- Disarm the node's watcher, and forget its lease. The journal learns first that no fence may rely on it. Waits.
