@@ -9,6 +9,7 @@ local COMMON = script_file "watcher/common.sh" .. "\n"
 local WATCH  = COMMON .. script_file "watcher/watch.sh"
 local ARM    = COMMON .. script_file "watcher/arm.sh"
 local DISARM = COMMON .. script_file "watcher/disarm.sh"
+local TIMER  = script_file "watcher/timer.pl"
 local REVOKE = script_file "watcher/revoke.sh"
 
 local WATCHDOG_MARGIN = 1 -- seconds from the watchdog's timeout to the reset
@@ -19,7 +20,7 @@ end
 
 function watcher_linux.arm(lease, grant)
     return { command = remote.shell(ARM, group.name, directory(lease), grant, lease.seconds,
-        lease.watchdog - WATCHDOG_MARGIN, shutdown.UNIT_PREFIX, lease.share, WATCH) }
+        lease.watchdog - WATCHDOG_MARGIN, shutdown.UNIT_PREFIX, lease.share, WATCH, TIMER) }
 end
 
 function watcher_linux.renew(_, grant, stamp)

@@ -463,7 +463,7 @@ function to_base64(bytes) end
 
 --- The text of a file in the library's folder "scripts", without the comment at its top and without its last line
 --- feed. Only while the policy is loaded. Raises if there is no such file.
----@param name string  "dovecot/status.sh" or "nlb/node.ps1"
+---@param name string  "dovecot/status.sh", "nlb/node.ps1" or "watcher/timer.pl"
 ---@return string
 function script_file(name) end
 

@@ -1,15 +1,16 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
 # Starts the watcher, or gives the running one a newer grant. $2 to $5 are as of watch.sh, $6 is the prefix of the units'
-# names, $7 the share, and $8 watch.sh itself. A trial grant has 16 digits, and gets its directory but no watcher.
-directory=$2 grant=$3 unit=$6-watcher share=$7
+# names, $7 the share, $8 watch.sh itself, and $9 timer.pl. A trial grant has 16 digits, and gets its directory but no
+# watcher.
+directory=$2 grant=$3 unit=$6-watcher share=$7 timer=${9-}
 
 check_node() {
     has_own_kernel || fail 'the node has no kernel of its own: a reset would hit its host'
     [ -d /run/systemd/system ] || fail 'the node does not run systemd'
     [ -e /proc/sysrq-trigger ] || fail "the kernel can't reset itself: there is no /proc/sysrq-trigger"
     [ -w /proc/sysrq-trigger ] || fail 'the watcher needs root: log in as root, or set sudo to true'
-    for tool in findmnt flock ip systemd-notify systemd-run timeout; do
+    for tool in findmnt flock ip perl systemd-run timeout; do
         command -v $tool >/dev/null || fail "$tool is not installed"
     done
 }
@@ -49,23 +50,24 @@ create_grant() {
 start_watcher() {
     while [ -h "/run/systemd/units/invocation:$unit.service" ]; do sleep 0.1; done
     rm -f "$state/stopping"
-    printf '%s' "$8" >"$state/watch"
+    printf '%s' "$8" >"$state/watch" && printf '%s' "$timer" >"$state/timer" || exit
     reset="echo '<0>baton: the watcher of $group has ended' >/dev/kmsg; echo b >/proc/sysrq-trigger"
     systemd-run --quiet --collect --unit "$unit" --description="Reset this machine if the lease of $group ends" \
-        --service-type=notify -p NotifyAccess=all -p WatchdogSec="$5" -p WatchdogSignal=SIGKILL -p KillSignal=SIGKILL \
+        --service-type=notify -p WatchdogSec="$5" -p WatchdogSignal=SIGKILL -p KillSignal=SIGKILL \
         -p TimeoutStopSec=10 -p TimeoutAbortSec=100ms -p SendSIGKILL=no -p KillMode=process \
         -p RefuseManualStop=yes -p IgnoreOnIsolate=yes -p OOMScoreAdjust=-1000 -p Nice=-20 -p Slice=-.slice \
         -p After='network.target network-online.target remote-fs.target' -p Before="$6-shutdown.service" \
         -p ExecStopPost="/bin/sh -c \"[ ! -e $state/grant ] || { $reset; }\"" \
-        --setenv=PATH="$PATH" --setenv=HOME="$HOME" --setenv=DIRECTORY="$directory" \
-        /bin/sh "$state/watch" "$group" "\${DIRECTORY}" "$grant" "$4" "$5" "/run/$6-shutdown/stop" 9<&- || exit
+        --setenv=PATH="$PATH" --setenv=HOME="$HOME" --setenv=DIRECTORY="$directory" --setenv=LANG=C \
+        perl "$state/timer" "$group" /bin/sh "$state/watch" "$group" "\${DIRECTORY}" "$grant" "$4" "$5" \
+        "/run/$6-shutdown/stop" 9<&- || exit
 }
 
 umask 022
 check_node
 [ -n "$grant" ] || { check_share && echo "$server"; exit; } # `baton new` only checks.
 if [ ${#grant} = 16 ]; then
-    check_share && create_grant && echo "trial $server"
+    perl -e "$timer" "$group" && check_share && create_grant && echo "trial $server"
     exit
 fi
 mkdir -p "$state" && exec 9<"$state" && flock 9 || exit

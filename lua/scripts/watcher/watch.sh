@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
-# The watcher: keeps a lease, or resets the machine. The arguments are the group, the node's directory on the share, the
+# Keeps the lease, and prints its end for timer.pl. The arguments are the group, the node's directory on the share, the
 # first grant, the lease and the interval of the watchdog in seconds, and the script of shutdown.lua.
 directory=$2 lease=$(($4 * 100)) tick=$(($5 * 25)) stop_list=$6
 
@@ -63,36 +63,21 @@ renew_on_share() {
     done 2>/dev/null
 }
 
-# systemd-notify waits for systemd, and the main loop must not. Each line has the end of the lease.
-feed_watchdog() {
-    while read -r end; do
-        read_clock
-        [ "$now" -ge "$end" ] || systemd-notify WATCHDOG=1 READY=1
-    done
-}
-
+exec 3>&1 >&2
 has_own_kernel || fail 'this node has no kernel of its own'
-rm -f "$state/feed" && mkfifo "$state/feed" || exit
-feed_watchdog <"$state/feed" &
-exec 3>"$state/feed"
 # The controller relies on this first lease only after it has seen the watcher, so a revocation comes later.
 read_clock
 since=$now
-echo "$now" >"$state/controller" && echo "$now" >"$state/share" && write_state grant "$3" || exit
+echo $((since + lease)) >&3 && echo "$now" >"$state/controller" && echo "$now" >"$state/share" &&
+    write_state grant "$3" || exit
 renewal=none
 while [ -e "$state/grant" ]; do
     read_lease
-    if [ $left -le 0 ]; then
-        # Without a sync: the kernel must not deliver cached writes to the share later.
-        echo "<0>baton: neither the controller nor the share has renewed the lease of $group" >/dev/kmsg
-        echo b >/proc/sysrq-trigger
-        exit 1
-    fi
     echo $((since + lease)) >&3
     if [ ! -e "/proc/$renewal" ]; then # A shell ends when it can't fork.
         renew_on_share 3>&- &
         renewal=$!
     fi
-    pause $((left < tick ? left : tick))
+    pause $((left < 2 * tick ? 10 : tick)) # A last-minute renewal must reach the timer.
 done
 kill -s KILL "$renewal" 2>/dev/null || : # The renewal may hang on the share.

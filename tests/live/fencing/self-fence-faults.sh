@@ -10,7 +10,7 @@ lab_enter kernel "$@"
 # shellcheck disable=SC2034  # for the lab
 KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=400 LAB_LOGIN=root # The other tests use sudo, which takes a guest a second.
 FAULTS=(power_cut kernel_panic cable cut_controller cut_share cut_both cut_both cut_both kill_watcher freeze_watcher
-    kill_controller_in_wait reboot_file_server reboot_file_server_in_wait)
+    exhaust_memory stall_programs kill_controller_in_wait reboot_file_server reboot_file_server_in_wait)
 LEASE=20 WATCHDOG=5 WAIT=28
 RECONNECT=8 # seconds from a mended link to a renewal: TCP tries again, ssh logs in, and a new grant is sent
 
@@ -32,6 +32,18 @@ cut_both() { isolate_active && persist "$1" && mend; }
 kill_watcher() { signal_watcher "$active" KILL && wait_for 30 has_rebooted "$active" "$boot"; }
 freeze_watcher() { signal_watcher "$active" STOP && wait_for 30 has_rebooted "$active" "$boot"; }
 reboot_file_server() { lab_power_off files && persist "$1" && lab_boot files; }
+# Without swap the kernel drops the pages of all programs, and the node stalls until it kills this one.
+exhaust_memory() {
+    lab_on "$active" choom -n 1000 -- python3 -c 'hog = [b"x" * 1000000 for _ in range(1000)]' </dev/null || :
+}
+# The same without chance: systemd and the watcher's shells stall, and the service goes on writing.
+stall_programs() {
+    # shellcheck disable=SC2016  # for the server's shell
+    lab_on "$active" sh -ec 'cd /sys/fs/cgroup; main=$(systemctl show --value -p MainPID "$0")
+        mkdir stalled; echo 1 >stalled/cgroup.procs; echo 1 >stalled/cgroup.freeze
+        kill -s STOP $(grep -vx "$main" "$0/cgroup.procs") || :' "$WATCHER" </dev/null &&
+        lab_cut "$active" controller && await_standby && mend
+}
 kill_controller_in_wait() {
     isolate_active && await_revocation && persist $(($1 * WAIT / 37)) || return
     lab_stop_batond KILL 2>/dev/null
@@ -53,7 +65,7 @@ reset_had_a_reason() {
         "$LAB_DIR/evidence/events")
     echo "fault at $began, mended at $mended, reset at $reset"
     case $1 in
-    power_cut | kernel_panic) ;;
+    power_cut | kernel_panic | exhaust_memory | stall_programs) ;;
     *_watcher) is_before "$reset" "$signalled" $WATCHDOG ;;
     cut_share) log_has_new "on $active: \(fail\|unknown\)" && log_has_new 'is revoked' ;;
     cable | cut_both | *_in_wait) ! is_before "$reset" "$began" $((LEASE * 3 / 5)) && is_before "$reset" "$mended" $RECONNECT ;;

@@ -11,10 +11,10 @@ boot=$(boot_of server01) began=$EPOCHREALTIME
 is_disturbed() { has_rebooted server01 "$boot" || awk -v since="$began" '$1 > since' "$LAB_DIR/evidence/presence" | grep .; }
 untouched() { require "the service is untouched $1" not wait_for "${2:-40}" is_disturbed; }
 
-lab_stop_batond KILL
+lab_stop_batond KILL 2>/dev/null
 # shellcheck disable=SC2016  # for the server's shell
-require "the process that renews on the share is killed" lab_on server01 sh -c \
-    'kill -s KILL "$(pgrep --newest -x sh --parent "$(systemctl show --value -p MainPID "$0")")"' "$WATCHER" </dev/null
+require "the process that renews on the share is killed" lab_on server01 sh -c 'main=$(systemctl show --value -p MainPID "$0")
+    kill -s KILL "$(pgrep --oldest -x sh --parent "$(pgrep --parent "$main")")"' "$WATCHER" </dev/null
 untouched "while batond is dead"
 require "batond starts again" lab_start_batond
 require "the watcher is still armed" wait_for 60 is_protected server01
@@ -23,11 +23,6 @@ lab_on server01 sh -c 'systemctl daemon-reload && systemctl daemon-reexec' </dev
 check "the watcher refuses to be stopped" not lab_on server01 systemctl restart "$WATCHER" </dev/null
 check "batond reloads" lab_baton reload
 untouched "by an upgrade of systemd, and a reload" 10
-
-# The program takes memory until the kernel has dropped its caches and kills it.
-check "the node runs out of memory" not lab_on server01 choom -n 1000 -- python3 -c \
-    'hog = [b"x" * 1000000 for _ in range(1000)]' </dev/null
-untouched "by a lack of memory" 10
 
 lab_power_off files
 untouched "while the file server is dead"
