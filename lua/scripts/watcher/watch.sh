@@ -42,7 +42,7 @@ stop_and_disarm() {
     read_lease
     stop_resources timeout -s KILL "$((left / 200)).$((left / 20 % 10))1" sh "$stop_list" stop ||
         until stop_resources sh "$stop_list" kill; do pause 20; done
-    rm -f "$state/grant"
+    flock "$state" rm -f "$state/grant" # arm.sh must not write it again after this.
 }
 
 # Only this process touches the share, so only it can hang. The file server answers each mkdir itself; a stat may come
