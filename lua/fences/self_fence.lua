@@ -276,6 +276,16 @@ function SelfFence:describe(node)
     return nil, "not armed yet"
 end
 
+-- The wait for a lease begins only with the revocation, so nothing else should load the standby before that.
+function SelfFence:is_revoking()
+    for _, node in ipairs(group.nodes) do
+        if self.list:start_record().host.operation_on(node) == "fence" and not self.nodes[node].attempt then
+            return true
+        end
+    end
+    return false
+end
+
 --- Arm the watcher of the active node, also after an adoption or an abandoned takeover, and disarm the others. The
 --- target of a move is armed while the old node stops or is fenced, so that its start does not wait for that. Waits.
 ---@param node Node
@@ -295,7 +305,8 @@ function SelfFence:maintain(node)
         end
     elseif not operation and (node.out and not is_target or group.paused or node.is_controller) then
         watcher.disarm(record, node, TIMEOUT)
-    elseif (node.holds or is_target or lease) and now() >= state.arm_at and not self:is_settled(node) then
+    elseif (node.holds or lease or is_target and not self:is_revoking()) and now() >= state.arm_at
+        and not self:is_settled(node) then
         self:arm(node)
         self:keep_lease(node) -- After an abandoned takeover little is left of the lease.
     end

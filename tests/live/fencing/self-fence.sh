@@ -10,7 +10,7 @@ fi
 . "$(dirname "$0")/common"
 lab_enter kernel "$@"
 # shellcheck disable=SC2034  # for the lab
-LAB_SHARE_PROTOCOL=${2:-nfs4}
+LAB_SHARE_PROTOCOL=${2:-nfs4} LAB_GROUP_XML='<readiness enabled="no"/>' # A guest can't run the checks twice at once.
 guard_with_watcher "${3:-}"
 
 preflight_passes() {
