@@ -8,7 +8,7 @@ local watcher      = require "watcher"
 local fence_self = {}
 
 local LEASE, LEASE_MIN, LEASE_MAX = 20, 5, 600 -- seconds
-local TIMEOUT = 20 -- seconds for a request of preflight
+local TIMEOUT = 30 -- seconds for a request of preflight
 
 local function revoke_trial(other, lease, grant)
     local report, why, result = watcher.send(other, TIMEOUT, "revoke", lease, grant + 1, grant)
