@@ -65,9 +65,8 @@ local function switch_off(switch, node, ends)
     while is_on ~= false and is_sent and ends - now() > 2 * POLL_EVERY do
         resource.note(detail)
         sleep(POLL_EVERY)
-        local began = now()
-        local answer, text = call(switch, "is_on", node, math.max(ends - began, 0.1))
-        if answer ~= nil or now() < ends then -- A status that the deadline has cut short explains nothing.
+        local answer, text = call(switch, "is_on", node, math.max(ends - now(), 0.1))
+        if answer ~= nil then -- The first error is kept: the deadline may have cut a later status short.
             is_on, detail = answer, text
         end
     end
