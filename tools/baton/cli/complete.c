@@ -244,7 +244,8 @@ static void take_option(struct typed *typed, const char *word, const char *value
     char name[WORD_SIZE];
 
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
-    option = options_find(NULL, name);
+    option = typed->command != NULL ? options_find(typed->command->name, name) : NULL;
+    option = option != NULL ? option : options_find(NULL, name);
     if (option == NULL || option->value.type == OPTION_FLAG) {
         return;
     }

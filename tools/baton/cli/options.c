@@ -239,9 +239,10 @@ bool options_parse(
     int found, n = 0;
 
     for (int i = 0; option_rows[i].name != NULL; i++) {
-        const struct option_row *row = &option_rows[i];
+        const struct option_row *row = &option_rows[i], *own = options_find(command, row->name);
 
-        if (options_find(NULL, row->name) == row) {
+        /* Two commands may have an option of one name, and only one of them with a value. */
+        if ((own != NULL ? own : options_find(NULL, row->name)) == row) {
             names[n++] = (struct option){
                 row->name, row->value.type == OPTION_FLAG ? no_argument : required_argument, NULL,
                 FIRST_ROW + i};
