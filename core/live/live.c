@@ -49,6 +49,23 @@ int64_t live_now_us(void)
     return clock_us(CLOCK_BOOTTIME);
 }
 
+/* In some virtual machines each read of the clock is a slow system call. The reads that watch a
+ * policy's time then take longer than the policy, so only its instructions are limited. */
+static bool is_clock_slow(void)
+{
+    for (int attempt = 0; attempt < 5; attempt++) {
+        int64_t began_us = live_now_us(), now_us = began_us;
+
+        for (int i = 0; i < 100; i++) {
+            now_us = live_now_us();
+        }
+        if (now_us - began_us < 200) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static int64_t meter_ns(struct world *world)
 {
     struct timespec now;
@@ -302,7 +319,7 @@ enum baton_err live_new(
     live->world.ops = &live_ops;
     live->base = setup->base;
     live->journal = setup->journal;
-    live->patient = setup->patient;
+    live->patient = setup->patient || is_clock_slow();
     live->config = config;
     live->ack_turn = event_new(live->base, -1, 0, on_ack, live);
     live->children = children_new(live->base);
