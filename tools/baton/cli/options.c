@@ -168,6 +168,9 @@ bool options_need_value(const char *word)
         return false;
     }
     found = options_find(NULL, word + 2);
+    for (const struct option_row *row = option_rows; row->name != NULL; row++) {
+        found = strcmp(row->name, word + 2) == 0 && row->value.type != OPTION_FLAG ? row : found;
+    }
     for (const struct option_row *row = option_rows; found == NULL && row->name != NULL; row++) {
         found = strstr(row->name, word + 2) == row->name ? row : NULL;
     }
