@@ -233,7 +233,7 @@ static uint32_t hash_token_directory(
 }
 
 /* A node at a loopback address is reached through a forwarded port, so that does not count. */
-static bool is_own_address(const char *text)
+bool config_is_own_address(const char *text)
 {
     struct ifaddrs *all = NULL;
     struct in6_addr wanted;
@@ -300,9 +300,10 @@ void config_site(const struct config *config, const struct config_group *group, 
             node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
         site->node[i].login_port =
             node->transport == CONFIG_WINRM ? winrm_port(node) : node->ssh.port;
-        site->is_controller[i] = config->peers == NULL && config->pool == NULL &&
-                                 (node->transport == CONFIG_LOCAL ||
-                                  (!config_node_is_windows(node) && is_own_address(node->address)));
+        site->is_controller[i] =
+            config->peers == NULL && config->pool == NULL &&
+            (node->transport == CONFIG_LOCAL ||
+             (!config_node_is_windows(node) && config_is_own_address(node->address)));
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
         if (node->transport == CONFIG_SSH && !node->ssh.powershell) {
             site->ssh_user[i] = node->ssh.user != NULL ? node->ssh.user : "";

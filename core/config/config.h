@@ -229,6 +229,9 @@ static inline const struct config_etcd *config_etcd(const struct config *config)
 /* Is it a group that the Baton here has to care for: enabled, and among peers of this node? */
 bool config_is_ours(const struct config *config, const struct config_group *group);
 
+/* Does an interface of this machine have this IP address? False for NULL, names and loopback. */
+bool config_is_own_address(const char *text);
+
 /* What a policy may see of a group. Borrows from `config`. `secrets` gets the names. */
 void config_site(const struct config *config, const struct config_group *group, struct site *site);
 

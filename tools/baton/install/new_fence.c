@@ -3,36 +3,14 @@
 
 #include "base/embed.h"
 #include "base/text.h"
+#include "config/config.h"
 
-#include <ifaddrs.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* The watcher's own checks, so that nothing is offered that the watcher would refuse. */
 EMBED_TEXT(new_watcher_common_sh, BATON_WATCHER_COMMON_SH);
 EMBED_TEXT(new_watcher_arm_sh, BATON_WATCHER_ARM_SH);
-
-static bool is_own_address(const char *ip)
-{
-    struct ifaddrs *all = NULL;
-    bool found = false;
-
-    getifaddrs(&all);
-    for (const struct ifaddrs *one = all; one != NULL && !found; one = one->ifa_next) {
-        char text[NI_MAXHOST];
-
-        found = one->ifa_addr != NULL &&
-                getnameinfo(
-                    one->ifa_addr,
-                    one->ifa_addr->sa_family == AF_INET ? sizeof(struct sockaddr_in)
-                                                        : sizeof(struct sockaddr_in6),
-                    text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
-                strcmp(text, ip) == 0;
-    }
-    freeifaddrs(all);
-    return found;
-}
 
 /* `obstacle` is empty if self-fencing is possible. */
 static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
@@ -50,7 +28,7 @@ static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
         file_server = new_fact(server, "file-server", 0);
         if (refusal != NULL) {
             snprintf(obstacle, size, "%s: %s", server->name, refusal);
-        } else if (file_server != NULL && is_own_address(file_server)) {
+        } else if (file_server != NULL && config_is_own_address(file_server)) {
             text_copy(obstacle, size, "the controller's machine serves the share");
         }
     }
