@@ -49,7 +49,7 @@ const struct group_node *node_view_node(
     snprintf(copy->name, sizeof copy->name, "%s", last->name);
     snprintf(copy->maintenance, sizeof copy->maintenance, "%s", last->maintenance);
     snprintf(
-        copy->state_why, sizeof copy->state_why, "etcd is unreachable; it was %s %lld s ago",
+        copy->state_why, sizeof copy->state_why, "no news through etcd; it was %s %lld s ago",
         fsm_state_name(last->state), (long long)(sight.stale_ms / 1000));
     snprintf(copy->fit_why, sizeof copy->fit_why, "%s", copy->state_why);
     return copy;

@@ -351,6 +351,7 @@ static bool judge_sight(const json_t *group, struct verdict *verdict)
     const json_t *peers = json_object_get(group, "peers");
     const json_t *failsafe = json_object_get(peers, "failsafe");
     const char *self = text_of(peers, "self"), *last = text_of(peers, "decides");
+    bool is_renewed = text_of(json_object_get(peers, "lease"), "error")[0] == '\0';
     char stale[64];
 
     date_span(number_of(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
@@ -364,6 +365,12 @@ static bool judge_sight(const json_t *group, struct verdict *verdict)
             (long long)number_of(failsafe, "asked_ago_ms") / 1000);
     } else if (number_of(peers, "stale_ms") == 0) {
         return false;
+    } else if (is_set(peers, "blind") && is_renewed) {
+        verdict->level = VERDICT_UNKNOWN;
+        replace_state(verdict, "is in an UNKNOWN state");
+        SAY(verdict->text, "etcd is back, but %s has had no news of the other nodes for %s.", self,
+            stale);
+        return true;
     } else if (is_set(peers, "blind") || !is(group, "active_node", self)) {
         verdict->level = is_set(peers, "blind") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
         replace_state(verdict, is_set(peers, "blind") ? "is in an UNKNOWN state" : "may be DOWN");

@@ -151,6 +151,7 @@ struct keeper_snapshot {
     bool silent;
     int64_t
         current_ms; /* When the last snapshot was last known to be current; at first, the start. */
+    int64_t restored_until_ms; /* Until then the owner's lease proves nothing; 0: it does. */
     struct group_member *member[GROUP_NODES_MAX]; /* of each other node, owned; NULL: no lease */
     int64_t epoch, granted_at;
     enum group_move_kind how;
@@ -523,6 +524,7 @@ const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char t
 
 /* snapshot.c */
 void snapshot_watch(struct controller *c);
+void snapshot_mark_current(struct controller *c);
 void snapshot_confirm_members(struct controller *c); /* after each renewal of the lease */
 void snapshot_again(
     struct controller *c); /* whatever is under way may be older than what we know */

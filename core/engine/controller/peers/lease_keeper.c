@@ -90,7 +90,7 @@ static void renewed_in_time(struct controller *c)
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
     if (k->snapshot.received && !k->snapshot.silent) { /* The watch would have brought any news. */
-        k->snapshot.current_ms = world_now_ms(c->world);
+        snapshot_mark_current(c);
         snapshot_confirm_members(c);
     }
     publish_verify(c);

@@ -167,6 +167,9 @@ static void take_member(struct controller *c, int node, const struct group_membe
     if (member != NULL && *known == NULL) {
         warn_of_policy(c, node, member);
     }
+    if (node == w->owner) {
+        w->restored_until_ms = 0;
+    }
     memory_free(*known);
     *known =
         member != NULL ? memcpy(memory_resize(NULL, sizeof *member), member, sizeof *member) : NULL;
@@ -220,6 +223,35 @@ void snapshot_pause(struct controller *c)
 
 /* ---- The watch ---- */
 
+/* After an outage etcd gives each lease its whole time again, also that of an owner that has died
+ * meanwhile. Our own lease shows that: it is still there after a silence that it can't survive. An
+ * owner that is alive has asked for our consent, or has stopped and will publish that. */
+static void notice_restored_leases(struct controller *c, const struct store_snapshot *snapshot)
+{
+    struct lease_keeper *k = c->keeper;
+    struct keeper_snapshot *w = &k->snapshot;
+    int64_t now_ms = world_now_ms(c->world), ttl_ms = k->times.ttl_ms;
+    bool has_asked = k->consent.given_ms != 0 && now_ms - k->consent.given_ms < ttl_ms;
+
+    if (snapshot->owner != w->owner || w->owner < 0 || w->owner == k->self || has_asked) {
+        w->restored_until_ms = 0;
+    } else if (
+        w->restored_until_ms == 0 && now_ms - w->current_ms > ttl_ms &&
+        snapshot->member[k->self] != NULL) {
+        w->restored_until_ms = now_ms + 2 * ttl_ms;
+    }
+}
+
+void snapshot_mark_current(struct controller *c)
+{
+    struct keeper_snapshot *w = &c->keeper->snapshot;
+
+    if (world_now_ms(c->world) >= w->restored_until_ms) {
+        w->current_ms = world_now_ms(c->world);
+        w->restored_until_ms = 0;
+    }
+}
+
 static void snapshot_take(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct keeper_snapshot *w = &c->keeper->snapshot;
@@ -229,8 +261,9 @@ static void snapshot_take(struct controller *c, const struct store_snapshot *sna
         controller_log(c, WORLD_INFO, c->keeper->self, "store", "it answers again");
     }
     w->silent = false;
-    w->current_ms = world_now_ms(c->world);
+    notice_restored_leases(c, snapshot);
     take_members(c, snapshot);
+    snapshot_mark_current(c);
     w->paused = snapshot->paused;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
     take_baton(c, snapshot);

@@ -102,7 +102,7 @@ TEST(without_etcd_old_news_is_told_with_its_age)
     cli_says("'active'=0");
     cli_run("status mail");
     cli_says("mail is in an UNKNOWN state");
-    cli_says("etcd is unreachable; it was Active 3");
+    cli_says("no news through etcd; it was Active 3");
     cli_says_not("runs on");
     cli_says_not("owns the group");
     start_anew("server01", "at(60, lose_store())");
@@ -116,6 +116,15 @@ TEST(without_etcd_old_news_is_told_with_its_age)
     start_anew("server02", "at(40, cut('server02', 'store')), at(80, mend('server02', 'store'))");
     cli_run("check mail");
     cli_ends(0);
+}
+
+TEST(a_lease_that_etcd_has_restored_does_not_prove_that_its_owner_serves)
+{
+    start_anew(
+        "server02", "at(60, lose_store()), at(61, crash 'server01'), at(81, restore_store())");
+    cli_run("check mail");
+    cli_ends(3);
+    cli_says("mail is in an UNKNOWN state. etcd is back, but server02 has had no news");
 }
 
 TEST(old_measurements_of_another_peer_are_left_out_or_dated)
