@@ -340,7 +340,7 @@ void belief_read_status(
     for (int i = 0; node == g->owner && node_is_up(g, node) && i < g->n_nodes; i++) {
         belief_update(g, fx, i, EVIDENCE_NOT_MOVED);
     }
-    node_answered(g, node);
+    node_answered(g, node, requested_ms);
     node_judge(g, node);
 }
 

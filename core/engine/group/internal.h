@@ -128,7 +128,7 @@ void node_ask_anew(struct group *g, int node);
 void node_forget(struct group *g, struct group_effects *fx, int node, const char *why);
 void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms);
 void node_observed(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void node_answered(struct group *g, int node);
+void node_answered(struct group *g, int node, int64_t requested_ms);
 void node_start_failed(struct group *g, int node);
 void node_use_up_restarts(struct group *g, int node);
 int64_t node_unseen_ms(const struct group *g, int node);

@@ -304,15 +304,19 @@ const char *node_unseen_why(const struct group *g, int node)
     return n->serving_why[0] != '\0' ? n->serving_why : "no answer yet";
 }
 
-/* The node has answered a status check. A minute of service forgives its failed starts. */
-void node_answered(struct group *g, int node)
+/* The node has answered a status check, at some time after `requested_ms`: the check may have gone
+ * on waiting for a later request. A minute of service forgives its failed starts. */
+void node_answered(struct group *g, int node, int64_t requested_ms)
 {
     struct group_node *n = &g->node[node];
 
     if (n->serving == GROUP_UNSURE) {
         return;
     }
-    n->heard_ms = g->now_ms;
+    group_heard(g, node, requested_ms);
+    if (facts_silent(g, node)) {
+        return;
+    }
     if (n->abandoned && node_is_up(g, node)) {
         node_forget_failures(g, node); /* The probes have only failed to reach it. */
     }
