@@ -242,6 +242,7 @@ struct world_request {
                                    answers by exit code; others ignore it */
             bool fresh;         /* log in anew: a connection that is open may outlive the login */
             bool share;         /* on Windows: it uses the group's share, and logs in there first */
+            bool urgent;        /* it gets a session before probes do, as a step does */
             bool housekeeping;  /* it changes only what Baton keeps on the node, no resource */
             bool confidential;  /* input and output are a file's content: no report may show them */
             const char *progress;  /* NULL, or how its output tells how far it is ("rsync",

@@ -45,7 +45,8 @@ function self_fence.new(list, seconds)
     local self = setmetatable({ list = list, seconds = seconds, watchdog = math.max(3, math.min(seconds // 4, 5)),
         share = group.share:gsub("[/\\]+$", ""), nodes = {}, last_number = 10 * watcher.NO_NUMBER }, SelfFence)
     for _, node in ipairs(group.nodes) do
-        self.nodes[node] = { armed_at = -math.huge, renew_at = -math.huge, arm_at = -math.huge }
+        self.nodes[node] = { armed_at = -math.huge, renew_at = -math.huge, arm_at = -math.huge,
+            answered_at = -math.huge }
     end
     return self
 end
@@ -91,6 +92,7 @@ end
 function SelfFence:observe(node, began, grant, runs)
     local record, lease, state = self.list:start_record(), self:lease_of(node), self.nodes[node]
     if runs ~= nil then
+        state.was_spared = nil
         state.killed_at = (runs or began < (state.killed_at or 0)) and state.killed_at or nil
         state.runs, state.survives = runs, state.killed_at and (state.survives or began >= state.killed_at)
     end
@@ -237,13 +239,35 @@ end
 
 -- The probe ---------------------------------------------------------------------------------------------------
 
+-- Once a fence may have succeeded, the lease must stay revoked.
+function SelfFence:is_awaiting_end(node)
+    local lease, attempt = self:lease_of(node), self.nodes[node].attempt
+    return lease and lease.is_armed and lease.is_revoked and self.list:start_record().host.operation_on(node) == "fence"
+        and (not attempt or now() < attempt.ends)
+end
+
+-- A silent node may answer again so late that its lease would end before a status has called the takeover off. So it
+-- gets a new grant at once, and the fence begins again. This happens once between two statuses: otherwise a node that
+-- answers only now and then would never be fenced.
+function SelfFence:spare_if_back(node, lease, report)
+    local state = self.nodes[node]
+    local was_silent = now() - state.answered_at > 2 * lease.seconds / RENEWALS
+    state.answered_at = now()
+    if was_silent and report.grant and not state.was_spared and self:is_awaiting_end(node) then
+        log(("%s answers before its lease has ended, and gets a new grant"):format(node.name))
+        state.was_spared, state.renew_at = true, now()
+        self:issue_grant(node)
+    end
+end
+
 --- Renew the lease, if that is due. This is a probe of its own, so that nothing else delays it. Waits.
 ---@param node Node
 ---@return boolean? renewed
 ---@return string detail
 function SelfFence:keep_lease(node)
     local lease, state = self:lease_of(node), self.nodes[node]
-    if not lease or lease.is_revoked or state.refusal and state.report and state.report.state == "none" then
+    if not lease or lease.is_revoked and not self:is_awaiting_end(node)
+        or state.refusal and state.report and state.report.state == "none" then
         return true, "there is no lease to renew"
     end
     for _ = 1, 2 do -- After a gap the first request only fetches a stamp.
@@ -252,9 +276,12 @@ function SelfFence:keep_lease(node)
             if not report then
                 return nil, why
             end
+            self:spare_if_back(node, lease, report)
         end
     end
-    if (state.report and state.report.age or 0) > lease.seconds then
+    if lease.is_revoked then
+        return true, "there is no lease to renew"
+    elseif (state.report and state.report.age or 0) > lease.seconds then
         return false, "the share does not renew the lease: the node fences itself if batond ends now"
     end
     return true, "renewed"
@@ -308,7 +335,6 @@ function SelfFence:maintain(node)
     elseif (node.holds or lease or is_target and not self:is_revoking()) and now() >= state.arm_at
         and not self:is_settled(node) then
         self:arm(node)
-        self:keep_lease(node) -- After an abandoned takeover little is left of the lease.
     end
     return self:describe(node)
 end

@@ -4,7 +4,7 @@
 --
 --   arm(lease, grant)                 starts the watcher, or gives it a newer grant. It may return a second request,
 --                                     which is sent if the first exits with 4
---   renew(lease, grant, stamp)        echoes a stamp, if the watcher has that grant
+--   renew(lease, grant, stamp)        echoes a stamp, unless the watcher has a newer grant
 --   disarm(lease, grant)              unless the watcher has a newer grant
 --   revoke(lease, attempt, grants)    on a standby; `grants` are numbers of one length, without separators
 --   drill(lease, attempt, grants)     as revoke, but the watcher skips its orderly stop; only for Linux

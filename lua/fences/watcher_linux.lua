@@ -24,7 +24,7 @@ function watcher_linux.arm(lease, grant)
 end
 
 function watcher_linux.renew(_, grant, stamp)
-    return { command = remote.as_root { "baton:renew", tostring(grant), tostring(stamp) } }
+    return { command = remote.as_root { "baton:renew", tostring(grant), tostring(stamp) }, urgent = true }
 end
 
 function watcher_linux.disarm(lease, grant)

@@ -506,6 +506,7 @@ function from_base64(text) end
 ---   node.name .. ".service:postfix.running" if it runs elsewhere.
 ---   stopped, down and gone ask whether the thing is down, other verbs whether it is up
 ---@field fresh? boolean      log in anew, though a connection is open (false)
+---@field urgent? boolean     it gets a session on the node before probes do, as a step does (false)
 ---@field share? boolean      on Windows: log in at the group's share first (false); `powershell.run` sets it
 ---@field housekeeping? boolean  it changes no resource, so a scenario does not count it as "a command" (false)
 ---@field confidential? boolean  input and output are a file's content, which `baton support` leaves out (false)

@@ -175,7 +175,7 @@ active proctype world()
                 (HAS(own_process) || mkdir == unasked || UP(F)) -> echo = asked; echo_left = T }
         :: d_step { IN_C(0) && echo == asked && (!is_revoked || !HAS(silence)) -> echo = granted; echo_grant = grant }
         :: d_step { HAS_LEASE && UP(C) && echo == granted ->
-            if :: echo_grant == held -> renew(echo_left) :: else fi;
+            if :: echo_grant >= held -> renew(echo_left) :: else fi;
             lose_echo() }
         :: d_step { FREE && echo != unasked -> lose_echo() }
 
@@ -204,7 +204,7 @@ active proctype world()
             if :: has_tombstone[0] = false :: has_tombstone[1] = false :: has_tombstone[GRANTS - 1] = false fi }
 
         /* ---- The controller arms, starts and stops: self_fence.lua ---- */
-        :: d_step { FREE && is_up && is_revoked && operation == idle && grant + 1 < GRANTS ->
+        :: d_step { FREE && is_up && is_revoked && (operation == idle || operation == fencing) && grant + 1 < GRANTS ->
             grant = grant + HAS(new_grant); is_revoked = false;
             if :: HAS(wait_after_grant) -> forget_attempt() :: else fi }
         :: d_step { FREE && is_up && (operation == idle && !is_revoked || !HAS(answer_in_time) && operation != proven) &&
@@ -226,7 +226,7 @@ active proctype world()
         :: d_step { IN_C(0) && (FREE || !UP(A)) && is_armed && operation != fencing ->
             operation = fencing; is_revoked = true }
         :: d_step { IN_C(B) && operation == fencing && attempt == none ->
-            attempt = sent; revoked = grant + 1; timer = (HAS(from_confirmation) -> 0 : WAIT) }
+            attempt = sent; is_revoked = true; revoked = grant + 1; timer = (HAS(from_confirmation) -> 0 : WAIT) }
         :: d_step { FREE && (attempt == sent || attempt == done) -> forget_attempt() }
         :: d_step { IN_C(B) && attempt == done -> attempt = waiting; timer = (HAS(from_confirmation) -> WAIT : timer) }
         :: d_step { IN_C(B | F) && operation == fencing && attempt == waiting && timer == 0 ->

@@ -222,7 +222,7 @@ def test_addresses(shell):
     assert answer.code == 3 and b'missing0' in answer.err, answer
 
 
-def test_only_a_past_stamp_of_the_held_grant_renews_a_lease(shell):
+def test_only_a_past_stamp_renews_a_lease_and_not_for_an_older_grant(shell):
     session, header, grant, base = connect(shell), scope(), 2 * 10 ** 16, 10 ** 15
     state = Path('/run/baton-watcher') / header['scope'].split('@')[0]
     renew = lambda *numbers: session.request(words('baton:renew', *map(str, numbers)), **header)
@@ -232,11 +232,11 @@ def test_only_a_past_stamp_of_the_held_grant_renews_a_lease(shell):
         (state / name).write_text(f'{value}\n')
     word, held, stamp, _ = renew(grant, base).out.split()
     equal((word, int(held)), (b'armed', grant))
-    for numbers in (grant + 1, int(stamp)), (grant, int(stamp) + 10 ** 6), (grant, 'x'):
+    for numbers in (grant - 1, int(stamp)), (grant, int(stamp) + 10 ** 6), (grant, 'x'):
         renew(*numbers)
         equal((state / 'controller').read_text(), '1\n')
     (state / 'stopping').touch()
-    equal(renew(grant, int(stamp)).out.split()[0], b'stopping')
+    equal(renew(grant + 1, int(stamp)).out.split()[:2], [b'stopping', held])
     equal(int((state / 'controller').read_text()), int(stamp) - base)
 
 

@@ -349,6 +349,7 @@ static void read_exec(lua_State *L, int index, struct world_request *request)
     request->u.exec.effect = text(L, index, "effect", NULL);
     request->u.exec.asks = text(L, index, "asks", NULL);
     request->u.exec.fresh = truth(L, index, "fresh", false);
+    request->u.exec.urgent = truth(L, index, "urgent", false);
     request->u.exec.share = truth(L, index, "share", false);
     request->u.exec.housekeeping = truth(L, index, "housekeeping", false);
     request->u.exec.confidential = truth(L, index, "confidential", false);

@@ -544,7 +544,8 @@ read_fingerprint() {
 
 # renew_lease GRANT STAMP: the built-in command baton:renew. It starts no process, because a node
 # that is overloaded must not lose its lease. STAMP is from an earlier report, so a request that
-# arrives late extends nothing. lua/scripts/watcher/common.sh describes the files and the report.
+# arrives late extends nothing. GRANT may be newer than the watcher's, which is armed with it later.
+# lua/scripts/watcher/common.sh describes the files and the report.
 renew_lease() {
     is_number "$1" && is_number "$2" || return
     state=/run/baton-watcher/${scope%@*} stamp=$(($2 - 1000000000000000)) output=none word=armed
@@ -552,7 +553,7 @@ renew_lease() {
     read -r renewed <"$state/share" || return
     read_clock
     clock=$((now / 10))
-    [ "$held" != "$1" ] || [ $stamp -le 0 ] || [ $stamp -gt $clock ] ||
+    [ "$held" -gt "$1" ] || [ $stamp -le 0 ] || [ $stamp -gt $clock ] ||
         echo $stamp >"$state/controller" || return
     [ ! -e "$state/stopping" ] || word=stopping
     output="$word $held $((1000000000000000 + clock)) $(((clock - renewed) / 100))"

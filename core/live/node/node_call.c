@@ -330,7 +330,7 @@ static bool prepare_command(
     job->on_stdout = wanted->u.exec.heard;
     job->arg = wanted->u.exec.heard_arg;
     job->new_login = wanted->u.exec.fresh;
-    job->urgent = job->urgent || job->new_login;
+    job->urgent = job->urgent || job->new_login || wanted->u.exec.urgent;
     call->secrets = secrets_read(live_config(call->head.live), wanted, why, why_size);
     return call->secrets != NULL &&
            (!call->windows || !wanted->u.exec.share || group->share == NULL ||

@@ -268,7 +268,7 @@ static void serve_watcher(
         if (!w->stopping && w->grant <= request->number) {
             watcher_end(w);
         }
-    } else if (w->grant == request->number && stamp_ms >= w->echoed_ms) {
+    } else if (w->grant != 0 && w->grant <= request->number && stamp_ms >= w->echoed_ms) {
         w->echoed_ms = stamp_ms;
         w->was_seen = true;
     }
