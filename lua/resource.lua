@@ -175,7 +175,7 @@ function resource.read_attributes(element, types, common)
     end
     for name, text in pairs(element.attributes) do
         local key = name:gsub("%-", "_")
-        if not known[key] then
+        if not known[key] or name:find "_" then
             fail("there is no attribute %s; there are: %s", name, (list_keys(known):gsub("_", "-")))
         end
         options[key] = CONVERT[known[key]](text)

@@ -11,12 +11,14 @@ local TIMEOUT = 60 -- seconds
 local REFUSED = {
     action = "Baton chooses the action",
     password = 'put the password into a <secret>, and name that by secret="NAME"',
+    missing_as_off = "a machine that the agent can't see may still run",
 }
 REFUSED.passwd = REFUSED.password
 
 local function check_parameter(element, name, value)
-    if REFUSED[name] then
-        fence_levels.fail(element, "remove the <set> %s: %s", name, REFUSED[name])
+    local reason = REFUSED[name:gsub("%-", "_")]
+    if reason then
+        fence_levels.fail(element, "remove the <set> %s: %s", name, reason)
     elseif not name:find "^[%w_-]+$" or tostring(value):find "%c" then
         fence_levels.fail(element, "the <set> %q is not a parameter with a value of one line", name)
     end

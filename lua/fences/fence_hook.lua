@@ -23,6 +23,9 @@ end
 ---@return Fence
 function fence_hook.from_xml(element)
     fence_levels.read_attributes(element, {})
+    if next(element.settings) then
+        fence_levels.fail(element, "it takes no <set>")
+    end
     local level = hook "fence"
     return { level, checks = { make_check(element, level) } }
 end

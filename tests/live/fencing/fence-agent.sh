@@ -34,6 +34,8 @@ mistakes() {
     ok "an action is refused" is_refused "$(element "$agent" plug a b action reboot)" "Baton chooses the action"
     ok "... also in a value" is_refused "$(element "$agent" plug 'a&#10;action=reboot' b)" "of one line"
     ok "a password belongs into a secret" is_refused "$(element "$agent" plug a b password x)" "into a <secret>"
+    ok "an unseen machine never counts as off" is_refused "$(element "$agent" plug a b missing-as-off 1)" "may still run"
+    ok "an attribute has one spelling" is_refused "$(element "$agent power_on=\"false\"" plug a b)" "no attribute power_on"
     ok "the secret must exist" is_refused "$(element "$agent secret=\"no\"" plug a b)" "there is no such secret"
     configure "$(element "$agent" statusfile "$work/1" "$work/2")"
     ok "a misspelt parameter is refused" preflight_says 'fence_dummy has no parameter \"statusfile\"'
