@@ -352,14 +352,15 @@ function List:is_idle(node)
 end
 
 -- A group of addresses has no batch that could ask for the node's boot and shutdown. A request of its own would slow
--- down a move and load an idle node, so it is sent only when its answer may have changed. Waits.
-function List:check_shutdown(node, statuses, periodic)
-    local seen = self.seen[node]
+-- down a move and load an idle node, so it is sent only when its answer may have changed. It ends before the
+-- time `ends`, so that the answer about the addresses is not lost. Waits.
+function List:check_shutdown(node, statuses, periodic, ends)
+    local seen, timeout = self.seen[node], math.max(math.min(resource.status_timeout / 2, ends - now()), 0.01)
     local is_unprepared = seen.prepared_boot == nil or seen.prepare_again_at ~= nil
     local is_due = seen.shuts_down == nil
         or node.holds and (statuses[1].state == "stopped" or node.state == "Active" and is_unprepared)
     if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
-        local result = node:exec(status_request.build({ { node = true } }, node, resource.status_timeout / 2))
+        local result = node:exec(status_request.build({ { node = true } }, node, timeout))
         if not result.unknown then
             local status = result.ok and status_request.parse_line(status_request.split(result.out)[1] or "")
             seen.shuts_down = status and status.state == "stopped" or false
@@ -395,7 +396,7 @@ function List:status(node, periodic)
     end
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_writer() then
-        self:check_shutdown(node, statuses, periodic)
+        self:check_shutdown(node, statuses, periodic, began + resource.status_timeout)
     end
     local old = self:start_record().old[node]
     statuses = old and old:status(statuses) or statuses

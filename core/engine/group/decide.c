@@ -29,6 +29,17 @@ static bool is_gone(const struct group *g, int node)
             g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
 }
 
+/* A revoked watcher stops the service, so only a later status can show that it still runs. */
+static bool can_call_off_fence(const struct group *g)
+{
+    const struct group_operation *op = &g->operation;
+    const struct group_node *n = &g->node[op->node];
+
+    return op->step.action + 1 == g->rules.self_fence &&
+           (!facts_seen(g, op->node) ||
+            (n->serving != GROUP_UNSURE && n->evidence_ms > op->began_ms));
+}
+
 /* Each fence level is sent only if the table still orders the fence. Of those that were sent, only
  * the wait for a lease can be called off. */
 static void review_fence(struct group *g, struct group_effects *fx, bool ordered)
@@ -37,7 +48,7 @@ static void review_fence(struct group *g, struct group_effects *fx, bool ordered
     char why[GROUP_TEXT_MAX];
 
     if (ordered || (op->step.kind == GROUP_STEP_FENCE && op->step.status == GROUP_STEP_RUNNING &&
-                    op->step.action + 1 != g->rules.self_fence)) {
+                    !can_call_off_fence(g))) {
         return;
     }
     if (facts_seen(g, op->node) && node_is_up(g, op->node) && !facts_stuck(g, op->node)) {
