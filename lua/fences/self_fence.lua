@@ -24,7 +24,7 @@ local UNKILLABLE = "a resource has survived a kill, and on Windows the watcher c
 ---@field watchdog integer    seconds within which a dead watcher resets the node
 ---@field grants integer[]    that the node may hold, rising. At least one has a directory on the share
 ---@field is_armed boolean    all that was started or seen on the node ends with these grants
----@field is_revoked boolean  the newest grant is never renewed or sent again
+---@field is_revoked boolean  the newest grant is never sent again, and not renewed while a fence may rely on it
 
 ---@class SelfFence
 ---@field level Action
@@ -84,7 +84,8 @@ end
 
 -- What the nodes report ---------------------------------------------------------------------------------------
 
---- Take note of the watcher that an answer has shown. If it is gone after a revocation, it has done its work.
+--- Take note of the watcher that an answer has shown. If it is gone after a revocation, it has done its work. That
+--- also holds while a newer grant is on its way.
 ---@param node Node
 ---@param began number    when the request was sent
 ---@param grant? integer  nil: there is no watcher
@@ -102,7 +103,7 @@ function SelfFence:observe(node, began, grant, runs)
         lease = self:new_lease(node)
         lease.grants[1], lease.seconds = grant, 0
         record:set_lease(node, lease)
-    elseif lease and (runs or not lease.is_revoked) then
+    elseif lease and (runs or not (lease.is_revoked or lease.grants[2] and state.armed_grant ~= newest(lease))) then
         record:change_lease(lease, { is_armed = false })
     end
 end
@@ -123,10 +124,15 @@ function SelfFence:observe_kill(node, kill)
     return done, why
 end
 
--- Echoes the last stamp unless the grant is revoked, and gets the next one. Returns as watcher.send does.
+-- A watcher on which no fence relies is kept alive until it is disarmed, unless its node has nothing to lose.
+local function is_renewable(node, lease)
+    return not lease.is_revoked or not (lease.is_armed or node.out)
+end
+
+-- Echoes the last stamp if the lease is renewable, and gets the next one. Returns as watcher.send does.
 function SelfFence:renew(node, lease)
     local state, began = self.nodes[node], now()
-    local stamp = not lease.is_revoked and state.report and state.report.stamp or watcher.NO_NUMBER
+    local stamp = is_renewable(node, lease) and state.report and state.report.stamp or watcher.NO_NUMBER
     local report, why = watcher.send(node, self.seconds / 2, "renew", lease, newest(lease), stamp)
     if report and began > state.armed_at then
         -- After a gap the stamp was old, so the new one is echoed at once.
@@ -191,10 +197,9 @@ function SelfFence:arm(node)
         return nil, "the watcher is stopping the resources, or has another grant"
     elseif not (report and is_prepared) then
         state.refusal, state.arm_at = why or "the stop list could not be stored", now() + ARM_AGAIN
-        record:change_lease(lease, { is_armed = false })
         return false, state.refusal
     end
-    state.report, state.armed_at, state.renew_at, state.refusal = report, now(), now(), nil
+    state.report, state.armed_grant, state.armed_at, state.renew_at, state.refusal = report, grant, now(), now(), nil
     self.list.seen[node].changed_at = now() -- A cached status has the previous grant.
     record:change_lease(lease, { is_armed = true })
     return true
@@ -220,6 +225,8 @@ function SelfFence:prepare_start(node)
     end
     if is_armed == nil then
         return nil, why
+    elseif not is_armed then
+        self.list:start_record():change_lease(self:lease_of(node), { is_armed = false })
     end
     self.list:start_record():await_durable()
     return true, is_armed and ("the lease lasts %d s"):format(self.seconds) or "NOT armed: " .. why
@@ -266,8 +273,7 @@ end
 ---@return string detail
 function SelfFence:keep_lease(node)
     local lease, state = self:lease_of(node), self.nodes[node]
-    if not lease or lease.is_revoked and not self:is_awaiting_end(node)
-        or state.refusal and state.report and state.report.state == "none" then
+    if not (lease and (is_renewable(node, lease) or self:is_awaiting_end(node))) then
         return true, "there is no lease to renew"
     end
     for _ = 1, 2 do -- After a gap the first request only fetches a stamp.
@@ -279,9 +285,9 @@ function SelfFence:keep_lease(node)
             self:spare_if_back(node, lease, report)
         end
     end
-    if lease.is_revoked then
+    if lease.is_revoked or not (state.report and state.report.grant) then
         return true, "there is no lease to renew"
-    elseif (state.report and state.report.age or 0) > lease.seconds then
+    elseif state.report.age > lease.seconds then
         return false, "the share does not renew the lease: the node fences itself if batond ends now"
     end
     return true, "renewed"

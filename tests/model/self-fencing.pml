@@ -173,7 +173,8 @@ active proctype world()
 
         :: d_step { HAS_LEASE && left < T && HAS(by_controller) && echo == unasked &&
                 (HAS(own_process) || mkdir == unasked || UP(F)) -> echo = asked; echo_left = T }
-        :: d_step { IN_C(0) && echo == asked && (!is_revoked || !HAS(silence)) -> echo = granted; echo_grant = grant }
+        :: d_step { IN_C(0) && echo == asked && (!is_revoked || !is_armed || !HAS(silence)) ->
+            echo = granted; echo_grant = grant }
         :: d_step { HAS_LEASE && UP(C) && echo == granted ->
             if :: echo_grant >= held -> renew(echo_left) :: else fi;
             lose_echo() }
@@ -183,6 +184,7 @@ active proctype world()
             watcher = stopping; start_is_sent = start_is_sent && !HAS(bar); lose_mkdir() }
         :: d_step { HAS_LEASE && watcher == stopping && service == runs -> service = dirty }
         :: d_step { HAS_LEASE && watcher == stopping && IS_WRITTEN -> end_watcher() }
+        :: d_step { FREE && HAS_LEASE && watcher == stopping && held > 0 -> watcher = armed } /* it has a new grant */
 
         /* ---- The standby and the file server: revoke.sh ---- */
         :: d_step { UP(B | F) && attempt == sent && (HAS(repeatable) || !has_tombstone[grant]) ->

@@ -155,6 +155,8 @@ void watcher_run(struct sim *sim, int node)
     stop_things(sim, node, w->kills || sim->now_ms >= w->kill_ms);
     if (watcher_may_disarm(sim, node) && (is_on_windows(sim, node) || lifecycle_sync(sim, node))) {
         watcher_end(w);
+    } else if (!is_on_windows(sim, node) && w->grant > w->attempt && sim->now_ms >= w->kill_ms) {
+        w->stopping = false;
     }
 }
 

@@ -36,12 +36,16 @@ stop_resources() {
     "$@" && [ $was_idle = 1 ] && sh "$stop_list" sync
 }
 
-# The lease runs on meanwhile, so half of what remains is kept for the kill and the sync.
+# The lease runs on meanwhile, so half of what remains is kept for the kill and the sync. If those do not succeed and
+# the controller has replaced the grant $1, the stop is left to the controller.
 stop_and_disarm() {
     echo "the grant is revoked: stopping the resources of $group"
     read_lease
     stop_resources timeout -s KILL "$((left / 200)).$((left / 20 % 10))1" sh "$stop_list" stop ||
-        until stop_resources sh "$stop_list" kill; do pause 20; done
+        until stop_resources sh "$stop_list" kill; do
+            pause 20
+            read_grant && [ "$held" = "$1" ] || { rm -f "$state/stopping" && return; }
+        done
     flock "$state" rm -f "$state/grant" # arm.sh must not write it again after this.
 }
 
@@ -56,7 +60,7 @@ renew_on_share() {
             [ -z "$last" ] || rmdir "$last"
             last=$alive/$now
         elif [ -f "$alive" ] && [ ! -d "$directory/$held/drill" ] && bar_starts "$held"; then
-            stop_and_disarm 2>&1
+            stop_and_disarm "$held" 2>&1
             return
         fi
         pause $((lease / 5))
