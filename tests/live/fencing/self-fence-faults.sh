@@ -12,7 +12,7 @@ KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=400 LAB_LOGIN=root # The other tests u
 FAULTS=(power_cut kernel_panic cable cut_controller cut_share cut_both cut_both cut_both kill_watcher freeze_watcher
     exhaust_memory stall_programs kill_controller_in_wait reboot_file_server reboot_file_server_in_wait)
 LEASE=20 WATCHDOG=5 WAIT=28
-RECONNECT=8 # seconds from a mended link to a renewal: TCP tries again, ssh logs in, and a new grant is sent
+RECONNECT=6 # seconds from a mended link to a renewal: TCP tries again, ssh logs in, and a new grant is sent
 
 # persist SECONDS: lets a fault last that long, but only until the standby serves.
 persist() { wait_for "$1" lab_served_by "$standby" >/dev/null || :; }

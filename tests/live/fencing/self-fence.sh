@@ -1,9 +1,9 @@
 #!/bin/bash
 # self-fence.sh BUILD [PROTOCOL [LEASE]]: two servers, a share and no power switch. A dead server is replaced after its
 # lease, one that is cut off resets itself first, one that still has the share stops in order, and a planned move waits
-# for no lease. The share is nfs4, nfs3 or smb; with --long all three are tried.
+# for no lease. The share is nfs4, nfs3 or smb; with --long all three are tried, and the shortest lease.
 if [ $# -eq 1 ] && [ -n "${BATON_TEST_LONG:-}" ]; then
-    "$0" "$1" nfs4 && "$0" "$1" nfs3 && exec "$0" "$1" smb
+    "$0" "$1" nfs4 && "$0" "$1" nfs3 && "$0" "$1" smb && exec "$0" "$1" nfs3 5
     exit
 fi
 # shellcheck source=tests/live/fencing/common

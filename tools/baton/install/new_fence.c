@@ -85,7 +85,7 @@ bool new_offer_fence(struct wizard *wizard, bool *offered)
             "With self-fencing (--fence self) the standby replaces a dead server without a "
             "person.\n"
             "The price: the active server resets itself, as in a power cut, when it has reached "
-            "neither batond nor the share for 20 seconds.\n");
+            "neither batond nor the share for 20 seconds, or when its stop fails.\n");
     } else if (wizard->self_fencing) {
         return new_fail(
             wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",
