@@ -212,6 +212,23 @@ static bool match_at(struct run *run, size_t from, size_t *to)
     return true;
 }
 
+/* The first place from `start` on at which a match can begin. Quoting a script searches tens of
+ * kilobytes for one byte, which must not use up the time of a policy on a slow machine. */
+static size_t skip_to_first_byte(struct run *run, size_t start)
+{
+    const struct pattern_item *first = run->pattern->item;
+    const char *found;
+    size_t at;
+
+    if (run->pattern->anchored || first->kind != ITEM_BYTE || first->repeat != REPEAT_ONCE) {
+        return start;
+    }
+    found = memchr(run->subject + start, first->byte, run->len - start);
+    at = found != NULL ? (size_t)(found - run->subject) : run->len;
+    count_search_steps(run, (at - start) / 4);
+    return at;
+}
+
 bool pattern_search_find(lua_State *L, struct search *search, size_t start, size_t not_to)
 {
     struct run run = {
@@ -219,6 +236,7 @@ bool pattern_search_find(lua_State *L, struct search *search, size_t start, size
     bool found = false;
 
     for (; start <= search->len && !found; start++) {
+        start = skip_to_first_byte(&run, start);
         count_search_steps(&run, 1);
         if (match_at(&run, start, &search->to) && search->to != not_to) {
             search->from = start;
