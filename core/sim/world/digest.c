@@ -97,7 +97,7 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
         const struct sim_thing *thing = &node->thing[i];
 
         things += digest_mix(
-            mix_lifecycle(digest_mix_text((uint64_t)(2 + thing->version), thing->name), sim, thing),
+            mix_lifecycle(digest_mix_text(2 + (uint64_t)thing->version, thing->name), sim, thing),
             (uint64_t)(thing->up | thing->hung << 1 | thing->crashed << 2 | thing->keeps_up << 3 |
                        thing->keeps_down << 4 | thing->slow << 5 | thing->broken << 6 |
                        thing->jammed << 7));
