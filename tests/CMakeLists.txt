@@ -52,7 +52,7 @@ endforeach()
 #   LONG        only run by `tools/test --long`, or by its name
 #   SANITIZED   `tools/test --all` runs it in the build with sanitizers
 #   ALONE       it has quick failovers in it, for which a busy machine is a broken one: one at a time,
-#               with little beside it
+#               with little beside it. Also a test with guests, which take the processors before all others
 #   NICE        it computes for long, and gets what the others leave of the processors
 #   COST N      how many seconds it takes: those that take longest begin first
 # A test that is listed in the file known-failures is expected to fail.
@@ -92,6 +92,9 @@ function(script file)
   if(T_ALONE)
     # With ctest -j 5 two more run beside it: by their COST, those that are NICE.
     set_tests_properties(${ctest_name} PROPERTIES PROCESSORS 3 RESOURCE_LOCK quick)
+  endif()
+  if(T_NICE) # How long it takes depends on the others.
+    set_tests_properties(${ctest_name} PROPERTIES TIMEOUT 14400)
   endif()
   if(T_COST)
     set_tests_properties(${ctest_name} PROPERTIES COST ${T_COST})
@@ -133,9 +136,9 @@ script(tree/manual BUILDS programs COST 20)
 script(tree/readme BUILDS programs)
 script(tree/annotations SANITIZED BUILDS baton)
 script(tree/completion ALL SANITIZED BUILDS baton COST 20)
-script(tree/threads ALL NICE COST 60)
+script(tree/threads ALL NICE COST 200)
 script(scenario/run BUILDS baton COST 60)
-script(scenario/run-leased ALL SANITIZED BUILDS baton COST 40)
+script(scenario/run-counted ALL SANITIZED BUILDS baton COST 140)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
@@ -186,7 +189,7 @@ script(live/fencing/self-fence.sh ALL ALONE BUILDS programs COST 600)
 foreach(name faults untouched)
   script(live/fencing/self-fence-${name}.sh LONG ALONE BUILDS programs)
 endforeach()
-script(live/fencing/self-fence-windows.sh ALL BUILDS programs COST 200)
+script(live/fencing/self-fence-windows.sh ALL ALONE BUILDS programs COST 200)
 script(live/storage/nfs-failover.sh ALL ALONE BUILDS programs COST 600)
 foreach(name failover/reboot-active failover/slow-login storage/nfs-cut-with-fence storage/nfs-cut-without-fence
         storage/nfs-late-write storage/nfs-server-boots-last storage/nfs-server-outage storage/nfs-stale-lock)
@@ -238,8 +241,9 @@ endforeach()
 foreach(name install/guide peers/peers-health peers/peers-proof peers/peers-stories)
   script(live/${name}.sh ALL ALONE BUILDS lab COST 500)
 endforeach()
-foreach(name daemon/kill-daemon peers/guardian-stops-what-was-started peers/peers-changes)
-  script(live/${name}.sh ALL BUILDS lab COST 100)
+script(live/daemon/kill-daemon.sh ALL BUILDS lab COST 100)
+foreach(name peers/guardian-stops-what-was-started peers/peers-changes)
+  script(live/${name}.sh ALL ALONE BUILDS lab COST 100)
 endforeach()
 script(live/peers/peers-kills.sh LONG ALONE BUILDS lab)
 script(live/failover/controller-proof.sh LONG ALONE BUILDS lab)

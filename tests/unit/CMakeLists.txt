@@ -79,6 +79,11 @@ foreach(file ${tests})
   endif()
 endforeach()
 
+# In a run of all tests it computes for a quarter of an hour, and shares the processors with four others.
+if(NOT BATON_SANITIZE)
+  set_tests_properties(test_explore PROPERTIES TIMEOUT 14400)
+endif()
+
 target_sources(test_loader PRIVATE ${PROJECT_SOURCE_DIR}/core/programs/batond/notify.c)
 
 if(TARGET windows_lab)
