@@ -35,6 +35,8 @@ reboot_file_server() { lab_power_off files && persist "$1" && lab_boot files; }
 # Without swap the kernel drops the pages of all programs, and the node stalls until it kills this one.
 exhaust_memory() {
     lab_on "$active" choom -n 1000 -- python3 -c 'hog = [b"x" * 1000000 for _ in range(1000)]' </dev/null || :
+    # The lab's own console may not survive that.
+    wait_for 30 lab_on "$active" true </dev/null || { lab_power_off "$active" && lab_power_on "$active"; }
 }
 # The same without chance: systemd and the watcher's shells stall, and the service goes on writing.
 stall_programs() {
@@ -83,7 +85,7 @@ play_round() { # FAULT SECONDS
     local active standby boot standby_boot began=$EPOCHREALTIME mended=0 signalled=0 log_line outcome=stayed
     active=$(lab_address_owner) && standby=$(other_server "$active")
     boot=$(boot_of "$active") standby_boot=$(boot_of "$standby") log_line=$(lab_log | wc -l)
-    "$1" "$2" || lab_broken "can't cause the fault $1"
+    "$1" "$2" || require "the lab causes the fault $1" false # The earlier rounds still get their verdict.
     require "all is well after $1" wait_for 400 is_over
     check "$active was not reset without a reason" reset_had_a_reason "$1"
     check "$standby was not reset" not has_rebooted "$standby" "$standby_boot"
