@@ -524,8 +524,7 @@ const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char t
 
 /* snapshot.c */
 void snapshot_watch(struct controller *c);
-void snapshot_mark_current(struct controller *c);
-void snapshot_confirm_members(struct controller *c); /* after each renewal of the lease */
+void snapshot_confirm(struct controller *c); /* after each renewal of the lease */
 void snapshot_again(
     struct controller *c); /* whatever is under way may be older than what we know */
 void snapshot_deliver(struct controller *c);

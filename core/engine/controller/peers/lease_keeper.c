@@ -89,9 +89,8 @@ static void renewed_in_time(struct controller *c)
     keeper_answered(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
-    if (k->snapshot.received && !k->snapshot.silent) { /* The watch would have brought any news. */
-        snapshot_mark_current(c);
-        snapshot_confirm_members(c);
+    if (k->snapshot.received && !k->snapshot.silent) {
+        snapshot_confirm(c);
     }
     publish_verify(c);
     if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.owner == k->self) {

@@ -177,17 +177,6 @@ static void take_member(struct controller *c, int node, const struct group_membe
     repeat_failed_probes(c, node);
 }
 
-/* A peer publishes only changes. While it has its lease, what it published last is still so; and
- * the group may have forgotten that, by a reload or a suspend. */
-void snapshot_confirm_members(struct controller *c)
-{
-    for (int node = 0; node < c->group->n_nodes; node++) {
-        if (c->keeper->snapshot.member[node] != NULL) {
-            deliver_member(c, node);
-        }
-    }
-}
-
 static void take_members(struct controller *c, const struct store_snapshot *snapshot)
 {
     for (int node = 0; node < c->group->n_nodes; node++) {
@@ -226,29 +215,41 @@ void snapshot_pause(struct controller *c)
 /* After an outage etcd gives each lease its whole time again, also that of an owner that has died
  * meanwhile. Our own lease shows that: it is still there after a silence that it can't survive. An
  * owner that is alive has asked for our consent, or has stopped and will publish that. */
-static void notice_restored_leases(struct controller *c, const struct store_snapshot *snapshot)
+static void notice_restored_leases(struct controller *c, int owner, bool has_lease)
 {
     struct lease_keeper *k = c->keeper;
     struct keeper_snapshot *w = &k->snapshot;
     int64_t now_ms = world_now_ms(c->world), ttl_ms = k->times.ttl_ms;
     bool has_asked = k->consent.given_ms != 0 && now_ms - k->consent.given_ms < ttl_ms;
 
-    if (snapshot->owner != w->owner || w->owner < 0 || w->owner == k->self || has_asked) {
+    if (owner != w->owner || owner < 0 || owner == k->self || has_asked) {
         w->restored_until_ms = 0;
-    } else if (
-        w->restored_until_ms == 0 && now_ms - w->current_ms > ttl_ms &&
-        snapshot->member[k->self] != NULL) {
+    } else if (w->restored_until_ms == 0 && now_ms - w->current_ms > ttl_ms && has_lease) {
         w->restored_until_ms = now_ms + 2 * ttl_ms;
     }
 }
 
-void snapshot_mark_current(struct controller *c)
+static void mark_current(struct controller *c)
 {
     struct keeper_snapshot *w = &c->keeper->snapshot;
 
     if (world_now_ms(c->world) >= w->restored_until_ms) {
         w->current_ms = world_now_ms(c->world);
         w->restored_until_ms = 0;
+    }
+}
+
+/* The watch would have brought any news. A peer publishes only changes: while it has its lease,
+ * what it published last is still so. The group may have forgotten that, by a reload or a suspend.
+ */
+void snapshot_confirm(struct controller *c)
+{
+    notice_restored_leases(c, c->keeper->snapshot.owner, true);
+    mark_current(c);
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        if (c->keeper->snapshot.member[node] != NULL) {
+            deliver_member(c, node);
+        }
     }
 }
 
@@ -261,9 +262,9 @@ static void snapshot_take(struct controller *c, const struct store_snapshot *sna
         controller_log(c, WORLD_INFO, c->keeper->self, "store", "it answers again");
     }
     w->silent = false;
-    notice_restored_leases(c, snapshot);
+    notice_restored_leases(c, snapshot->owner, snapshot->member[c->keeper->self] != NULL);
     take_members(c, snapshot);
-    snapshot_mark_current(c);
+    mark_current(c);
     w->paused = snapshot->paused;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
     take_baton(c, snapshot);
