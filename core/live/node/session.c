@@ -397,6 +397,9 @@ static bool needs_session(const struct session_pool *pool, const struct session_
     int count = 0, coming = 0;
 
     for (const struct session *one = pool->sessions; one != NULL; one = one->next) {
+        if (one->state == SESSION_STARTING && one->error[0] != '\0') {
+            return false; /* Its error is handled next, and may end the job. */
+        }
         count++;
         coming += one->state == SESSION_STARTING && can_run(one, job) &&
                   (!job->urgent || one->opened_ms >= job->began_ms - RECENT_MS);
