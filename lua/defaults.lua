@@ -10,6 +10,7 @@ local fitness       = require "fitness"
 local floating_ip   = require "floating_ip"
 local guards        = require "guards"
 local isolation     = require "isolation"
+local node_hooks    = require "node_hooks"
 local remediation   = require "remediation"
 local remote        = require "remote"
 local requirements  = require "requirements"
@@ -50,6 +51,8 @@ local SETTINGS = {
     deadline         = settings.number(nil, 0.1), -- for a start or stop of a resource without a configured timeout
     start_attempts   = settings.integer(3, 1),
     fence            = settings.optional "string", -- only in the simulator: see fence_levels.lua
+    on_gain          = settings.optional "string", -- lines for /bin/sh: see node_hooks.lua
+    on_loss          = settings.optional "string",
     alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
 }
 
@@ -91,7 +94,8 @@ local function port_probe(r)
     elseif PROTOCOLS[r.port] then
         return probe[PROTOCOLS[r.port]] { port = r.port }
     end
-    return probe.tcp { port = r.port, expect = GREETINGS[r.port], send = REQUESTS[r.port] }
+    return probe.tcp { port = r.port, expect = GREETINGS[r.port], send = REQUESTS[r.port],
+        tripwire = REQUESTS[r.port] and r.tripwire }
 end
 
 -- MySQL blocks a host that reads its greeting and does not log in (max_connect_errors), so it is asked on its node.
@@ -148,6 +152,7 @@ local function add_requirements(list, requires, set)
         elseif resource.is(item) then
             local probes = item.probes
                 or { [name] = item.probe or item.port and port_probe(item) or status_probe(item, set) }
+            probes[name .. "_check"] = item.check and check_probe(item, set)
             for probe_name, p in pairs(probes) do
                 list.probes[probe_name], list.services[probe_name] = apply_schedule(p, set, "all"), item
                 table.insert(list.own, probe_name)
@@ -162,6 +167,14 @@ local function add_requirements(list, requires, set)
         elseif item then
             if item.kind == "share" then
                 item.every, item.timeout = item.every or set.share_every, item.timeout or set.look_deadline
+                list.has_share = true
+            else
+                apply_schedule(item, set)
+            end
+            if item.port and not item.host then -- A service of the node that Baton does not manage.
+                list.other_ports[item.port] = true
+                table.insert(list.own, name)
+                action { name = "stop", effect = ("service:%s.stop"):format(name), run = function() end }
             end
             list.probes[name] = item
             table.insert(list.required, name)
@@ -176,7 +189,7 @@ local function default_requirements(requires, set)
     if group.share and set.share_every > 0 then
         all.share = probe.share { mounted = set.share_mounted }
     end
-    return merge(all, requires)
+    return merge(merge(all, requirements.from_xml(set, port_probe)), requires)
 end
 
 -- The probe of a port that clients use: that of a requirement or of a resource.
@@ -401,6 +414,9 @@ end
 local function complete_probes(list, spec, set, wanted)
     add_resource_probes(list, set)
     add_requirements(list, wanted and default_requirements(spec.requires or {}, set) or spec.requires or {}, set)
+    for _, r in ipairs(list) do
+        add_requirements(list, r.requires and r.requires(list) or {}, set)
+    end
     if wanted then
         add_node_probes(list, set)
         if group.floating and group.interface and not on_windows then
@@ -456,7 +472,7 @@ end
 
 -- Otherwise the service would stay on the old node, and nobody would notice a second instance of it.
 local function check_services(list)
-    local is_service = { unit = true, commands = true, service = true }
+    local is_service = { unit = true, commands = true, service = true, ocf = true, drbd = true }
     for _, element in ipairs(group.resources) do
         local name = is_service[element.tag] and element.attributes.name
         if name and not list.names[name] then
@@ -469,10 +485,7 @@ end
 -- A share is mounted on every node, and a mount resource on only one.
 local function check_shares(list)
     for _, r in ipairs(list) do
-        local name = r.unit and r.unit:match "^(.*)%.mount$"
-        local mount = name and "/" .. name:gsub("%-", "/"):gsub("\\x(%x%x)", function(hex)
-            return string.char(tonumber(hex, 16))
-        end) .. "/"
+        local mount = r.directory and r.directory .. "/"
         for _, p in pairs(mount and list.probes or {}) do
             local path = p.kind == "share" and (p.path or group.share)
             if path and (path .. "/"):sub(1, #mount) == mount then
@@ -538,7 +551,9 @@ function defaults.complete(spec, host)
     resource.status_timeout = spec.look_deadline * 0.98 -- The request ends first, so its own error is reported.
     -- A peer whose disk is full can't record a move, and steps down only if it does not serve.
     spec.own = concat(list.own, { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
-    spec.needed = list.shared_requirements
+    spec.needed, spec.stateless = list.shared_requirements, not (list:has_writer() or list.has_share)
+    local hook_check = node_hooks.check(set)
+    spec.checks = hook_check and concat(spec.checks or {}, { hook_check }) or spec.checks
     spec.requires, spec.settings, spec.defaults, spec.warn_only = nil, nil, nil, nil
     return list
 end

@@ -144,6 +144,7 @@ end
 
 -- Returns self, or nil if the entries are those of today.
 function Old:arrange()
+    self.record.host.extend_time_budget()
     local matched, previous = self:assign_slots(), find(self.entries, is_needed)
     self.entries, self.checkers, self.runs_today = {}, nil, {}
     for i, slot in ipairs(self.slots) do

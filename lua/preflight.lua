@@ -271,17 +271,26 @@ local function ipv4_number(ip)
     return a and tonumber(a) << 24 | tonumber(b) << 16 | tonumber(c) << 8 | tonumber(d)
 end
 
+local function parse_listing(text)
+    local listing = {}
+    for name, ip, digits, rest in text:gmatch "%d+: (%S+)%s+inet ([%d.]+)/(%d+)([^\n]*)" do
+        listing[#listing + 1] = { interface = name, ip = ip, number = ipv4_number(ip), length = tonumber(digits),
+            is_secondary = rest:find(" secondary ", 1, true) }
+    end
+    return listing
+end
+
 -- Returns the problem and the advice if the address `floating` would be the source in the network of another
 -- address on its interface. Linux takes the source from the narrowest network, and there from the first address.
 local function find_source_problem(node, floating, listing)
-    local length = tonumber(floating.cidr:match "/(%d+)" or 32)
+    local length, number = tonumber(floating.cidr:match "/(%d+)" or 32), ipv4_number(floating.ip)
     local is_first = false
-    for name, ip, digits, rest in listing:gmatch "%d+: (%S+)%s+inet ([%d.]+)/(%d+)([^\n]*)" do
-        local own_length, differing_bits = tonumber(digits), ipv4_number(ip) ~ ipv4_number(floating.ip)
-        local overlaps = name == floating.interface and math.max(length, own_length) < 32
+    for _, other in ipairs(listing) do
+        local ip, own_length, differing_bits = other.ip, other.length, other.number ~ number
+        local overlaps = other.interface == floating.interface and length < 32 and own_length < 32
             and differing_bits >> 32 - math.min(length, own_length) == 0
         if ip == floating.ip then
-            is_first = overlaps and not rest:find(" secondary ", 1, true)
+            is_first = overlaps and not other.is_secondary
         elseif overlaps and length ~= own_length then
             return ("%s overlaps the network of %s/%d"):format(floating.cidr, ip, own_length),
                 ('write ip="%s/%d" in <address>')
@@ -301,9 +310,10 @@ local source = {
         if not result.ok then
             return remote.unanswered(result)
         end
+        local listing = parse_listing(result.out)
         for _, one in ipairs(group.addresses) do
             if ipv4_number(one.ip) then
-                local problem, advice = find_source_problem(node, one, result.out)
+                local problem, advice = find_source_problem(node, one, listing)
                 if problem then
                     return false, problem .. ", so it becomes the source of outgoing connections", advice
                 end
@@ -474,7 +484,7 @@ function preflight.checks(spec, tools)
     end
     local names = {}
     for _, r in ipairs(spec.resources) do
-        for _, made in ipairs(r.checks or {}) do
+        for _, made in ipairs(type(r.checks) == "function" and r.checks(r, spec.resources) or r.checks or {}) do
             list[#list + 1] = not names[made.name] and check(made) or nil
             names[made.name] = true
         end

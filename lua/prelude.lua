@@ -494,7 +494,7 @@ end
 
 local record_host = {} -- the primitives of start_record.lua
 for name in ("read_start_record write_start_record is_start_record_durable ssh_user hash digest changed note"
-    .. " operation_on"):gmatch "%S+" do
+    .. " operation_on extend_time_budget"):gmatch "%S+" do
     record_host[name] = core[name]
 end
 

@@ -1,13 +1,68 @@
---- What a failing requirement means for repairs and moves.
+--- Requirements: how they are written in XML, and what a failing one means for repairs and moves.
 --
 -- A requirement that fails on a node suspends repair there. One that fails on all nodes has a common cause, such as
 -- the file server: nothing is stopped or fenced while it lasts, nor while the service recovers from it.
 
-local fitness = require "fitness"
+local fitness  = require "fitness"
+local remote   = require "remote"
+local resource = require "resource"
 
 local requirements = {}
 
 local RECOVERY = 120 -- seconds
+
+local COMMAND = script_file "requirement/command.sh"
+local LINK    = script_file "requirement/link.sh"
+
+local function make_name(kind, word)
+    return ("%s_%s"):format(kind, (tostring(word):lower():gsub("%.service$", ""):gsub("%W", "_"):sub(1, 48)))
+end
+
+-- Each reads one form of <require>, and returns the requirement's name and its probe or resource.
+local READERS = {
+    { "unit", function(element)
+        local options = resource.read_attributes(element, { unit = "string!" })
+        options[1] = options.unit
+        return make_name("unit", options.unit), require("systemd").unit(options)
+    end },
+    { "port", function(element, _, port_probe)
+        local options = resource.read_attributes(element, { port = "integer!", expect = "string" }, {})
+        return make_name("port", options.port), port_probe(options)
+    end },
+    { "command", function(element, set)
+        local options = resource.read_attributes(element, { command = "string!", name = "string" }, {})
+        local name = make_name("command", options.name or options.command:match "%S*":match "[^/]*$")
+        return name, probe.exec { command = remote.shell(COMMAND, options.command, set.check_timeout * 0.8),
+            timeout = set.check_timeout, asks = ("service:%s.works"):format(name) }
+    end },
+    { "link", function(element, set)
+        local link = resource.read_attributes(element, { link = "string!" }, {}).link
+        return make_name("link", link), probe.exec { command = { "sh", "-c", LINK, "sh", link },
+            timeout = set.look_deadline, asks = ("link:%s.up"):format(link) }
+    end },
+}
+
+local function read_element(element, ...)
+    for _, reader in ipairs(READERS) do
+        if element.attributes[reader[1]] then
+            return reader[2](element, ...)
+        end
+    end
+    error(element.where .. ": <require> needs one of the attributes unit, port, command and link", 0)
+end
+
+--- Read the <require> elements of the configuration, as `requires` of a policy has them.
+---@param set table  the settings of the policy
+---@param port_probe fun(options: { port: integer, expect?: string }): Probe
+---@return table<string, Probe|Resource>
+function requirements.from_xml(set, port_probe)
+    local requires = {}
+    for i, element in ipairs(group.requires) do
+        local name, item = read_element(element, set, port_probe)
+        requires[requires[name] and name .. "_" .. i or name] = item
+    end
+    return requires
+end
 
 local function is_failing(observed)
     return observed.failed or observed.last == "failed"
@@ -50,7 +105,7 @@ function requirements.find_outage(list, names)
         local ends = list:start_record().recovery_ends[name]
         if not requirements.is_doubtful(list, name) and fails_on_all_nodes(list, name) then
             ends, why, seconds = math.huge, name .. " fails on all nodes: there is no better place", nil
-        elseif ends and list.services[name] and not list:has_writer() then
+        elseif ends and (list.services[name] or not list.has_share) and not list:has_writer() then
             ends = nil -- Only addresses move: clients go to the first node whose service is back, and nothing is lost.
         elseif ends then
             ends = math.min(ends, now() + RECOVERY)

@@ -47,15 +47,19 @@ resource.status_timeout = 5
 ---@field status_is_proof? boolean  "stopped" proves that its whole effect is gone, even if its stop has failed
 ---@field address? boolean      clients reach the group through it: if it is lost, it is put back without a restart
 ---@field disk? boolean        a file system or volume: the guardian stops it only when all processes are gone
+---@field directory? string     where it mounts a file system
 ---@field exclusive? boolean    false: it may run on two nodes, and its stop is not awaited (true)
 ---@field stops_first? boolean  it is stopped before all others, whatever its place in the list
 ---@field port? integer         a listener on it blocks a start elsewhere; it is probed unless there is a `probe`
 ---@field expect? string        what the first line from `port` must start with
+---@field tripwire? boolean     nobody else restarts it, so the probe of a well-known `port` gets a tripwire
 ---@field shared_port? boolean  others may listen on `port`
 ---@field probe? Probe          it is "starting" until this has passed, and "failed" when this fails
 ---@field probes? table<string, Probe>  several such, by name
 ---@field check? string         a line for /bin/sh that exits with 0 if the resource does its work: one more probe
----@field checks? table[]       for preflight: what `check` takes. Of those with the same name the first counts
+---@field checks? table[]|fun(r: Resource, list: Resource[]): table[]  for preflight: what `check` takes. Of those with
+---                             the same name the first counts
+---@field requires? fun(list: ResourceList): table<string, Probe>  what a node needs for it, as `requires` of a policy
 ---@field unit? string          the systemd unit that could start it at boot, for preflight
 ---@field interface? string     of an NLB node, so that another node can stop it
 ---@field autostart? { command: string[] }  if it has no `unit`: exits with 3 if it starts at boot, and else with 0
@@ -69,9 +73,9 @@ local KEYS = {
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
     exclusive = "boolean", stops_first = "boolean", port = "number", expect = "string", shared_port = "boolean",
-    probe = "table", probes = "table", check = "string", checks = "table", unit = "string", start_grace = "number",
-    status_is_proof = "boolean",
-    disk = "boolean", autostart = "table", interface = "string",
+    probe = "table", probes = "table", check = "string", checks = "table or function", unit = "string",
+    start_grace = "number", status_is_proof = "boolean", directory = "string", tripwire = "boolean",
+    requires = "function", disk = "boolean", autostart = "table", interface = "string",
 }
 
 -- The fields that every kind accepts from its user.
@@ -102,7 +106,7 @@ local function check_field(spec, key, value)
         if type(value) ~= "function" and not (type(value) == "table" and (value[1] or value.command or value.op)) then
             error(('resource %s: %s must be a command, such as { "program", "argument" }'):format(spec.name, key), 0)
         end
-    elseif type(value) ~= wanted then
+    elseif not wanted:find(type(value), 1, true) then
         error(("resource %s: %s must be a %s, not a %s"):format(spec.name, key, wanted, type(value)), 0)
     end
 end
@@ -208,7 +212,7 @@ local function parse_status(r, node, text)
     if status and status.timed_out and (r.port or r.probe or r.probes or r.check) then
         status.state = "running"
     elseif status and status.crashed and node.holds and not node.out then
-        status.state = "failed"
+        status.state, status.is_certain = "failed", status.state ~= "unknown"
     end
     return status or { state = "unknown", detail = "its status command has failed: " .. text:gsub("\n", "; ") }
 end
@@ -234,9 +238,22 @@ local function request_single_status(r, node)
 end
 
 local function report_presence(on_found, status)
-    if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" then
+    if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" and not status.unstarted then
         on_found()
     end
+end
+
+-- A resource may be unable to check itself without its files, which an earlier resource would bring.
+local function judge_unstarted(statuses, i)
+    local status = statuses[i]
+    status.unstarted = nil
+    for earlier = 1, i - 1 do
+        if statuses[earlier].state == "stopped" then
+            status.state = "stopped"
+            return
+        end
+    end
+    status.unready = status.state == "stopped" or nil
 end
 
 ---@alias NodeStatus { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean?, grant: integer? }
@@ -271,6 +288,7 @@ function resource.status_checker(list, ports)
             if not answer then
                 return nil, remote.complaint(result)
             end
+            statuses.requested_at = answer.requested_at
         end
         for i = n_commands + 1, #items do
             local status = status_request.parse_line(answer[i] or "")
@@ -301,6 +319,8 @@ function resource.status_checker(list, ports)
             end
             if not statuses[i] then
                 return nil, why
+            elseif statuses[i].unstarted then
+                judge_unstarted(statuses, i)
             end
             report_presence(r.exclusive and on_found, statuses[i])
         end

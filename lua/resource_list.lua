@@ -3,6 +3,7 @@
 -- The engine calls these functions through the policy host. The default health and remediation read what the last
 -- status checks have found.
 
+local node_hooks     = require "node_hooks"
 local remote         = require "remote"
 local requirements   = require "requirements"
 local resource       = require "resource"
@@ -16,6 +17,7 @@ local resource_list = {}
 
 local ADDRESSES_MAX, OTHERS_MAX = 64, 32
 local CLIENTS_TIMEOUT = 2 -- seconds for the neighbours to learn of a move
+local RECENT          = 2 -- seconds for which the result of a check is good enough for a start
 local EXCUSE_EVERY    = 5 -- seconds between two questions whether another machine has the address
 
 -- The numbers of enum group_resource_state.
@@ -196,7 +198,7 @@ function List:record(node, i, status)
         self.seen[node].added[i] = nil
     end
     if node.holds and not works then
-        count = math.min(old.count + 1, self.fall)
+        count = status.is_certain and self.fall or math.min(old.count + 1, self.fall)
     end
     if old.state ~= state or old.count ~= count or old.unready ~= status.unready or status.is_queued then
         self.host.changed()
@@ -351,6 +353,15 @@ function List:is_idle(node)
     return true
 end
 
+-- When the oldest check began whose result a node has repeated; nil if it keeps no results.
+local function find_check_time(statuses)
+    local oldest
+    for _, status in ipairs(statuses) do
+        oldest = status.age and math.min(oldest or math.huge, statuses.requested_at - status.age) or oldest
+    end
+    return oldest
+end
+
 -- A group of addresses has no batch that could ask for the node's boot and shutdown. A request of its own would slow
 -- down a move and load an idle node, so it is sent only when its answer may have changed. It ends before the
 -- time `ends`, so that the answer about the addresses is not lost. Waits.
@@ -369,6 +380,15 @@ function List:check_shutdown(node, statuses, periodic, ends)
     end
 end
 
+local function all_run(statuses)
+    for _, status in ipairs(statuses) do
+        if status.state ~= "running" then
+            return false
+        end
+    end
+    return true
+end
+
 --- Check all resources and listeners of a node. Waits.
 ---@param node Node
 ---@param periodic? boolean  no decision waits for this check, so it may use status_cache
@@ -382,10 +402,12 @@ function List:status(node, periodic)
     periodic = periodic and not recorded
     owner.checker = owner.checker or resource.status_checker(self, self:listener_ports(recorded))
     local began = now()
-    local statuses, why = owner.checker(node, periodic and self:is_idle(node) and self.seen[node].changed_at or nil,
+    local reuse_since = periodic and (self:is_idle(node) and self.seen[node].changed_at or math.huge) or nil
+    local statuses, why = owner.checker(node, reuse_since,
         node.out and function() self.seen[node].report_by = began + resource.status_timeout end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- It may come back with another boot ID.
+        self.seen[node].hook_event = nil
         for i in ipairs(self) do -- Probes decide while the node does not answer.
             if self.seen[node][i] and self.seen[node][i].awaits_probe then
                 self.seen[node][i].awaits_probe = false
@@ -394,6 +416,7 @@ function List:status(node, periodic)
         end
         return nil, why
     end
+    self.seen[node].checked_at = find_check_time(statuses)
     local shows_watcher, grant = statuses.boot, statuses.grant
     if statuses.boot == nil and not self:has_writer() then
         self:check_shutdown(node, statuses, periodic, began + resource.status_timeout)
@@ -436,6 +459,10 @@ function List:status(node, periodic)
         -- Set first: a concurrent check must not send it too, and this one may reach its deadline meanwhile.
         seen.prepared_boot, seen.prepare_again_at = statuses.boot, now() + resource.status_timeout
         seen.prepare_again_at = shutdown.prepare(self, node, resource.status_timeout) == nil and now() or nil
+    end
+    if began >= seen.changed_at then
+        node_hooks.notify(self, node, runs == false and "loss" or node.holds and all_run(statuses) and "gain",
+            resource.status_timeout / 2)
     end
     seen.report_by = nil
     return runs, detail, share, flat
@@ -578,7 +605,7 @@ end
 
 function List:finish(node, i, state, done, why)
     local seen = self.seen[node]
-    seen.changed_at = now()
+    seen.changed_at, self.started_at = now(), done and state == "running" and now() or nil
     if done then
         local old = seen[i] or {}
         seen[i] = { state = state, since = now(), count = 0, detail = why or "", timeout = old.timeout }
@@ -586,10 +613,25 @@ function List:finish(node, i, state, done, why)
     return done, why
 end
 
+-- A clear node that repeats old results is checked anew, once for the starts of one operation. If something runs there,
+-- its next periodic check tells the engine, which ends the operation. Waits.
+function List:recheck(node)
+    local seen, since = self.seen[node], now() - RECENT
+    local is_due = (seen.checked_at or math.huge) < since and now() - (self.started_at or -math.huge) > RECENT
+    while is_due and node.out and node.serving == false do
+        local runs, _, _, has_answered = self:status(node)
+        is_due = has_answered and (runs or (seen.checked_at or math.huge) < since)
+        sleep(is_due and 0.2 or 0)
+    end
+end
+
 -- A status check may need several requests. If one has found something on another node that counts as clear, the
 -- engine must learn that before a start is sent.
 function List:await_findings(node)
     for _, other in ipairs(group.nodes) do
+        if other ~= node then
+            self:recheck(other)
+        end
         while other ~= node and now() < (self.seen[other].report_by or -math.huge) do
             sleep(0.05)
         end

@@ -1,5 +1,6 @@
 --- The start record: the commands and the user of all that may run on a node, the probes that have passed, the
---- requirements that have failed on all nodes, the leases of self-fencing, and the nodes to switch on again.
+--- requirements that have failed on all nodes, the leases of self-fencing, the nodes to switch on again, and the
+--- current copies of replicated disks.
 --
 -- The controller keeps it in the journal, and hands it to the next policy after a reload or a restart. Today's
 -- resources are recorded for all nodes before the first start, so that a move has nothing to write. A node whose
@@ -28,6 +29,7 @@ local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire =
 ---@field leases table<string, Lease>  by node
 ---@field power table<string, PowerRecord>  by node
 ---@field share_boots table<string, string>  by node, the last boot in which the file server let it in
+---@field only_copy table<string, string>  by replicated disk, the node that has written without the other one
 local Record = {}
 Record.__index = Record
 
@@ -95,8 +97,23 @@ local function inherit_entries(saved)
     return best and serial.decode(serial.encode(best))
 end
 
+-- If a node is gone and exactly one is new, it was renamed.
+local function find_new_name(saved, name)
+    local new = {}
+    for _, node in ipairs(group.nodes) do
+        if node.name == name then
+            return name
+        end
+        new[#new + 1] = saved.nodes[node.name] == nil and node.name or nil
+    end
+    return #new == 1 and new[1] or name
+end
+
 function Record:restore(saved)
     self.is_restored = true
+    for disk, name in pairs(saved.only_copy or {}) do
+        self.only_copy[disk] = find_new_name(saved, name)
+    end
     for name, ends in pairs(saved.outages) do
         if self.list.probes[name] then
             self.outages[name], self.recovery_ends[name] = ends, ends == true and math.huge or now() + ends - wall()
@@ -107,6 +124,7 @@ function Record:restore(saved)
         self.passed[name] = self.list.probes[name] and self:hash_probe(name) == hash and hash or nil
         self.changed[name] = not self.passed[name]
     end
+    local is_unchanged = serial.equal(saved.today, self.today, {})
     for _, node in ipairs(group.nodes) do
         self.power[node.name] = (saved.power or {})[node.name]
         self.share_boots[node.name] = (saved.share_boots or {})[node.name]
@@ -114,7 +132,7 @@ function Record:restore(saved)
         if lease then
             self.leases[node.name], lease.is_armed = lease, lease.is_armed and self.list.self_fence ~= nil
         end
-        if node.transport ~= "peer" then
+        if node.transport ~= "peer" and not (is_unchanged and saved.nodes[node.name] == false) then
             local entries = saved.nodes[node.name] or saved.nodes[node.name] == nil and inherit_entries(saved)
                 or list_entries(saved.today, node)
             self.old[node] = old_resources.new(self, node, entries, list_entries(self.today, node))
@@ -127,9 +145,10 @@ end
 ---@param host table  the functions of core/engine/policy/start_record.c, and `digest`
 ---@return StartRecord
 function start_record.open(list, host)
+    host.extend_time_budget()
     local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
         changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
-        share_boots = {} }, Record)
+        share_boots = {}, only_copy = {} }, Record)
     local text = host.read_start_record()
     if text then
         self:restore(decode(text))
@@ -141,12 +160,13 @@ end
 --- Hand the record to the controller, which writes it if it has changed.
 function Record:save()
     local nodes = {}
+    self.host.extend_time_budget()
     for _, node in ipairs(group.nodes) do
         nodes[node.name] = self.old[node] and self.old[node]:export() or false
     end
     self.host.write_start_record(to_base64(serial.encode {
         version = VERSION, today = self.today, nodes = nodes, passed = self.passed, outages = self.outages,
-        leases = self.leases, power = self.power, share_boots = self.share_boots }))
+        leases = self.leases, power = self.power, share_boots = self.share_boots, only_copy = self.only_copy }))
 end
 
 --- Wait until the journal has all resources that a start may use. Usually it has had them for a long time.
@@ -203,6 +223,16 @@ end
 function Record:set_share_boot(node, boot)
     if boot and boot ~= self.share_boots[node.name] then
         self.share_boots[node.name] = boot
+        self:save()
+    end
+end
+
+--- Remember which node has the only current copy of a replicated disk.
+---@param disk string
+---@param node_name? string  nil: both copies are current
+function Record:set_only_copy(disk, node_name)
+    if self.only_copy[disk] ~= node_name then
+        self.only_copy[disk], self.is_durable = node_name, false
         self:save()
     end
 end

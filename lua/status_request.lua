@@ -3,15 +3,20 @@
 -- The request has numbered items: status commands, ports, and the node. The answer has lines "N TEXT" for the item N.
 -- TEXT is a status line, unless the resource has a parser of its own:
 --
---   STATE[ unready][ timed_out][ crashed][ restarts=N][ start_timeout=S][ stop_timeout=S][ watch=PID]…: detail
+--   STATE[ unready][ timed_out][ crashed][ unstarted][ restarts=N][ start_timeout=S][ stop_timeout=S]
+--        [ watch=PID]…[ expires=S][ age=S]: detail
 --
 -- STATE is stopped, starting, running, stopping, failed or unknown. "unready" says that the resource could not be
 -- started on this node. A port is "stopped: …", "running: who listens" or "stopping: who has listened, and lives".
 -- The node is "running: BOOT", where BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by
 -- itself while it shuts down. It has the flag "grant=N" while the watcher of self-fencing is armed.
 -- "timed_out" says that the resource is there but was too slow to answer: if it has probes, they decide.
--- "unknown crashed" is a crash or an error of the check: it counts as failed on the node where Baton has started it.
+-- "crashed" counts as failed on the node where Baton has started it: at once, unless the state is "unknown".
+-- "unstarted" is an error of the check of a resource that was neither started nor seen on this node. The resource
+-- counts as stopped while an earlier one is.
 -- "watch" says that the state lasts until one of these processes ends, or systemd starts or ends any unit.
+-- "expires" limits that to S seconds, for a resource that can change in other ways too.
+-- "age" says that this is the result of a check that began S seconds ago.
 
 local remote   = require "remote"
 local shutdown = require "shutdown"
@@ -32,6 +37,8 @@ local STATES = { stopped = true, starting = true, running = true, stopping = tru
 ---@field unready? boolean       it could not be started on this node; `detail` says why
 ---@field timed_out? boolean
 ---@field crashed? boolean
+---@field unstarted? boolean
+---@field age? number
 ---@field restarts? integer      automatic restarts, as a counter that rises
 ---@field start_timeout? number  its own, in seconds
 ---@field stop_timeout? number
@@ -45,7 +52,8 @@ function status_request.parse_line(text)
         if STATES[state] then
             status = { state = state, detail = detail, unready = flags:find(" unready", 1, true) and true,
                 timed_out = flags:find(" timed_out", 1, true) and true,
-                crashed = flags:find(" crashed", 1, true) and true }
+                crashed = flags:find(" crashed", 1, true) and true,
+                unstarted = flags:find(" unstarted", 1, true) and true }
             for name, value in flags:gmatch " ([a-z_]+)=([0-9.]+)" do
                 status[name] = status[name] or tonumber(value)
             end
@@ -80,9 +88,9 @@ function status_request.name_listener(port, node)
     return status and status.state == "running" and status.detail or nil
 end
 
-local function build_linux(items, node, sudo, timeout)
+local function build_linux(items, node, sudo, timeout, may_reuse)
     local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_SHARE) .. BATCH
-    local words = { "sudo", "-n", "sh", "-c", script, "sh" }
+    local words = { "sudo", "-n", "sh", "-c", script, "sh", remote.variable(may_reuse and 1 or 0) }
     for _, item in ipairs(items) do
         local command = item.command or item.node and shutdown.status or listener_command(item.port, node)
         local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- The batch runs as root.
@@ -97,10 +105,11 @@ end
 ---@param node Node
 ---@param timeout number  seconds
 ---@param login? { user: string, sudo: boolean }  instead of the configured one
+---@param may_reuse? boolean  the node may repeat a result that has not expired
 ---@return table request
-function status_request.build(items, node, timeout, login)
+function status_request.build(items, node, timeout, login, may_reuse)
     local request = remote.is_windows(node) and require("windows").status_request(items)
-        or build_linux(items, node, (login or param).sudo, timeout)
+        or build_linux(items, node, (login or param).sudo, timeout, may_reuse)
     request.timeout, request.login = timeout, login
     local things = {}
     for i, item in ipairs(items) do

@@ -7,7 +7,6 @@
 --- To try: write a scenario of faults, and play it with `baton simulate`; see baton-policy(7).
 
 local defaults = require "defaults"
-local resource = require "resource"
 
 -- A tag names the module of its kind, so a new kind is one file in the Lua directory.
 local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis" }
@@ -21,14 +20,9 @@ local function read_resource(element)
     return kind.from_xml(element)
 end
 
-local resources, requires = {}, {}
+local resources = {}
 for i, element in ipairs(group.resources) do
     resources[i] = read_resource(element)
 end
-for _, element in ipairs(group.requires) do
-    local options = resource.read_attributes(element, { unit = "string!" })
-    options[1] = options.unit
-    requires["unit_" .. options.unit:lower():gsub("%.service$", ""):gsub("%W", "_")] = require("systemd").unit(options)
-end
 
-return policy { settings = defaults.read(), resources = resources, requires = requires }
+return policy { settings = defaults.read(), resources = resources }

@@ -142,7 +142,7 @@ script(scenario/run-counted ALL SANITIZED BUILDS baton COST 140)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
-        documented-examples shutdown-with-only-an-address windows-watcher-dies-unseen)
+        clusters documented-examples shutdown-with-only-an-address windows-watcher-dies-unseen)
   script(scenario/cases/${name}.sh ALL BUILDS baton)
 endforeach()
 script(model/run ALL NICE COST 150)
@@ -257,6 +257,13 @@ foreach(name clock-step failed-starts-back-off hung-servers last-server-is-not-f
   script(live/policy/${name}.sh LONG BUILDS programs COST 60)
 endforeach()
 script(live/services/shutdown-with-a-mount.sh ALL BUILDS programs COST 40)
+foreach(name ocf keepalived cloud stack)
+  script(live/resources/${name}.sh ALL BUILDS programs COST 100)
+endforeach()
+script(live/resources/all-agents.sh ALL BUILDS baton COST 20)
+script(live/resources/drbd.sh ALL ALONE BUILDS programs COST 600)
+script(live/resources/shared-disk.sh LONG ALONE BUILDS programs)
+script(live/install/new-shapes.sh ALL BUILDS programs COST 60)
 script(live/services/local-mount.sh ALL BUILDS programs COST 20)
 script(live/failover/soak.sh LONG ALONE BUILDS lab)
 script(live/daemon/valgrind.sh LONG ALONE BUILDS lab)

@@ -7,6 +7,7 @@
 #include "engine/world.h"
 
 #include <limits.h>
+#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -122,12 +123,33 @@ static bool add_address(
     return true;
 }
 
+/* Returns NULL if there is no valid label. Older kernels and ifconfig need the interface's name in
+ * it, and the colon. */
+static char *read_label(const struct reader *r, const xmlNode *node, const char *interface)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:";
+    char *label = attribute_text(r, node, "label");
+    size_t len = interface != NULL ? strlen(interface) : 0;
+
+    if (label != NULL && (len == 0 || strncmp(label, interface, len) != 0 || label[len] != ':' ||
+                          strlen(label) >= IF_NAMESIZE || label[strspn(label, allowed)] != '\0')) {
+        attribute_report_wrong(
+            r, node, "label", label,
+            "the interface's name, a colon and a word, like eth0:mail, at most 15 characters");
+        free(label);
+        return NULL;
+    }
+    return label;
+}
+
 /* ip= is a list, separated by blanks or commas. Each item becomes an element of its own. */
 static void read_address(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *list = attribute_text(r, node, "ip"), *rest = NULL;
     char *interface = attribute_checked(r, node, "interface", value_interface);
     const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *wants;
+    char *label = read_label(r, node, interface);
 
     if (ip == NULL) {
         add_address(r, node, group, NULL, interface);
@@ -137,8 +159,12 @@ static void read_address(const struct reader *r, const xmlNode *node, struct con
             attribute_report_wrong(r, node, "ip", ip, wants);
         } else if (!add_address(r, node, group, ip, interface)) {
             break;
+        } else if (label != NULL && strchr(ip, ':') == NULL) { /* IPv6 has no labels. */
+            add_attribute(
+                r, node, &group->resource[group->n_resources - 1], "label", strdup(label));
         }
     }
+    free(label);
     free(list);
     free(interface);
 }

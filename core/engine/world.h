@@ -256,6 +256,7 @@ struct world_request {
         struct {
             enum world_address_op op;
             const char *node, *interface, *address; /* "10.0.0.9/24" or "fd00::9/64" */
+            const char *label;                      /* ADD: "eth0:mail", or NULL */
         } address;
         struct {
             const char *event;

@@ -8,12 +8,20 @@ local TIMEOUT    = 4    -- seconds for one request
 local AT_ONCE    = 4    -- requests to one node
 local START_TIME = 10   -- seconds for which a node accepts a start that an earlier batond or policy has sent
 
-local function list_addresses(resources)
-    local places = {}
-    for _, r in ipairs(resources) do
-        places[#places + 1] = r.kind == "address" and r.status or nil
+-- Asking for 64 addresses would take a minute. A start adds them in their order and a stop removes them in reverse, so
+-- a node that has any has the first. Of many addresses, this takes the first of each interface and family, and the
+-- first that the last status has shown, which a person may have added. Without `seen`, after an edit, it takes all.
+local function list_addresses(resources, seen)
+    local all, firsts, is_covered = {}, {}, {}
+    for i, r in ipairs(resources) do
+        if r.kind == "address" then
+            local key = r.status.interface .. (r.status.address:find ":" and " 6" or " 4")
+            local is_seen = seen and seen[i] and seen[i].state ~= "stopped"
+            firsts[#firsts + 1] = (not is_covered[key] or is_seen and not is_covered.seen) and r.status or nil
+            all[#all + 1], is_covered[key], is_covered.seen = r.status, true, is_covered.seen or is_seen
+        end
     end
-    return places
+    return (#all <= AT_ONCE or not seen) and all or firsts
 end
 
 local function send(node, op, place)
@@ -67,7 +75,8 @@ end
 ---@return boolean silent
 ---@return string why
 function neighbours.await_silence(list, node)
-    local places, jobs = list_addresses(list:resources_on(node, true)), {}
+    local resources, jobs = list:resources_on(node, true), {}
+    local places = list_addresses(resources, resources == list and list.seen[node])
     local witness, heard, failure = nil, nil, "no other node answers"
     -- A start that is on its way could add an address after the silence.
     sleep(math.max((list.seen[node].start_expires or list.loaded_at + START_TIME) - now(), 0))
@@ -104,7 +113,7 @@ function neighbours.check(list)
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
             local heard = 0
-            for _, place in ipairs(list_addresses(list)) do
+            for _, place in ipairs(list_addresses(list, {})) do
                 local owner = find_owner(place, node)
                 local is_silent, why = listen(node, place)
                 if is_silent == nil then

@@ -49,6 +49,14 @@ function remote.shell(script, ...)
     return remote.as_root(command)
 end
 
+--- An argument that may differ between two runs of a command. A restricted key allows only known commands, but in
+--- them any number of 16 digits. The script gets the value as $(($1 % 1000000000000000)).
+---@param value integer  not negative
+---@return string
+function remote.variable(value)
+    return tostring(1000000000000000 + value)
+end
+
 --- A frequent probe of a directory that may hang, at half the cost of another command. It fails after `seconds`.
 --- The script prints only errors. A process of it that may hang must have neither its stdout nor its stderr.
 ---@param seconds number  less than the request's timeout

@@ -5,10 +5,18 @@ local resource = require "resource"
 
 local address = {}
 
+local function find_label(cidr)
+    for _, element in ipairs(group.resources) do
+        if element.tag == "address" and element.attributes.ip == cidr then
+            return element.attributes.label
+        end
+    end
+end
+
 local function new(cidr, interface)
-    local ip = cidr:match "^[^/]+"
+    local ip, label = cidr:match "^[^/]+", find_label(cidr)
     local function request(op)
-        return { op = op, address = cidr, interface = interface }
+        return { op = op, address = cidr, interface = interface, label = op == "add" and label or nil }
     end
     return resource.new {
         kind = "address", name = ip, system = "linux", address = true,
@@ -54,7 +62,7 @@ function address.floating(options)
     return list
 end
 
---- <address ip= interface=/>. One without an interface is moved by something else, such as an NLB node.
+--- <address ip= interface= label=/>. One without an interface is moved by something else, such as an NLB node.
 ---@return Resource[]
 function address.from_xml(element)
     local attributes = element.attributes

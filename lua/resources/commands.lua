@@ -25,6 +25,13 @@ function commands.quote(text)
     return "'" .. text:gsub("'", "'\\''") .. "'"
 end
 
+--- The name of the transient unit of a resource, without ".service".
+---@param name string  of the resource
+---@return string
+function commands.unit_name(name)
+    return (("baton-%s-%s"):format(group.name, name):gsub("[^%w%-]", "_"))
+end
+
 --- A service from lines for /bin/sh. `status` exits with 0 if it runs, and with 3 if it does not.
 ---@param options { name: string, start: string, stop: string, status: string, kill?: string, init?: string }
 ---  also the options of resource.new. init: a script of /etc/init.d, instead of the lines
@@ -44,7 +51,7 @@ function commands.new(options)
             error(("commands %s: %s is missing; it is a line for /bin/sh"):format(name, key), 0)
         end
     end
-    local unit = ("baton-%s-%s"):format(group.name, name):gsub("[^%w%-]", "_")
+    local unit = commands.unit_name(name)
     local function with_init_unit(verb, script, ...)
         if options.init then
             return remote.shell(INIT .. script, options.init .. ".service", require("systemd").scripts[verb], ...)

@@ -6,12 +6,17 @@ local remote = require "remote"
 
 local floating_ip = {}
 
+local FURTHER_MAX = 4 -- probes; each keeps a session busy for a second
+
 local own = group.addresses
 
 -- "10.9.0.100, fd00::100 are up"
 local function said_of(list, what)
     if #list == 1 then
         return list[1].ip .. " is " .. what
+    end
+    if #list > FURTHER_MAX then
+        return ("%s and %d more are %s"):format(list[1].ip, #list - 1, what)
     end
     local ips = {}
     for i, place in ipairs(list) do
@@ -91,31 +96,41 @@ end
 ---@field port? integer   of the service; nil: no connection is tried
 ---@field another_has? fun(node: Node, place: Address): string?  instead of asking from a Linux node
 
---- Add a probe of the holder for each address after the first: address2, address3 … It fails if another machine
---- answers for that address, or if the service takes no connection there.
+local function check_further(node, place, spec)
+    local mac = (spec.another_has or another_has)(node, place)
+    if mac then
+        return taken_by(mac, place)
+    elseif not spec.port then
+        return true, "no other machine is seen with " .. place.ip
+    end
+    local result = tcp { host = place.ip, port = spec.port, timeout = spec.timeout }
+    local detail = ("%s port %d: %s"):format(place.ip, spec.port, result.detail)
+    if result.unknown then
+        return nil, detail
+    end
+    return result.ok, detail
+end
+
+--- Add probes of the holder for the addresses after the first: address2, address3 … Each fails if another machine
+--- answers for its address, or if the service takes no connection there. There are at most four. With more addresses,
+--- each probe goes on to the next of its addresses when one has passed.
 ---@param probes table<string, Probe>
 ---@param spec FurtherSpec
 ---@return string[] names  for `tolerated` of fitness.needs and `way` of guards.better_place
 function floating_ip.add_further(probes, spec)
     local names = {}
-    for i = 2, #own do
-        local place = own[i]
-        names[i - 1] = "address" .. i
-        probes[names[i - 1]] = probe.custom {
-            every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "holder", pure = true,
+    for first = 2, math.min(#own, FURTHER_MAX + 1) do
+        local current = first
+        names[first - 1] = "address" .. first
+        probes[names[first - 1]] = probe.custom {
+            every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "holder",
+            pure = not own[first + FURTHER_MAX],
             run = function(node)
-                local mac = (spec.another_has or another_has)(node, place)
-                if mac then
-                    return taken_by(mac, place)
-                elseif not spec.port then
-                    return true, "no other machine is seen with " .. place.ip
+                local ok, detail = check_further(node, own[current], spec)
+                if ok then
+                    current = own[current + FURTHER_MAX] and current + FURTHER_MAX or first
                 end
-                local result = tcp { host = place.ip, port = spec.port, timeout = spec.timeout }
-                local detail = ("%s port %d: %s"):format(place.ip, spec.port, result.detail)
-                if result.unknown then
-                    return nil, detail
-                end
-                return result.ok, detail
+                return ok, detail
             end,
         }
     end

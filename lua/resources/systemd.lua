@@ -26,9 +26,13 @@ function systemd.unit(options)
     if type(unit) ~= "string" then
         error('systemd.unit needs the name of a unit: systemd.unit { "postgresql.service" }', 2)
     end
+    local mount = unit:match "^(.*)%.mount$"
+    local directory = mount and "/" .. mount:gsub("%-", "/"):gsub("\\x(%x%x)", function(hex)
+        return string.char(tonumber(hex, 16))
+    end)
     return resource.new({
-        kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = unit:find "%.mount$" and true,
-        status_is_proof = true,
+        kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = mount and true,
+        directory = directory, status_is_proof = true,
         start = remote.shell(START, unit), stop = remote.shell(STOP, unit), kill = remote.shell(KILL, unit),
         status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), asks = "journal" },
     }, options)

@@ -587,6 +587,7 @@ function mail(request) end
 ---@field node Node          any but a Windows one
 ---@field interface? string  the group's if missing
 ---@field address? string    the group's first floating address if missing
+---@field label? string      of an IPv4 address that is added: "eth0:mail"
 ---@field timeout? number    seconds (10)
 
 --- A floating address on a node: by the daemon itself if the transport is local, else by the

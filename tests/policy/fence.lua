@@ -132,7 +132,8 @@ test("arp: a request that has not listened for its second is no silence", functi
         local host = minihost.new { answer = function() return { latency = latency } end }
         local node = host.node "server01"
         host.node("server02", { serving = false })
-        local list = { { kind = "address", status = { address = "10.9.0.100/24" } }, loaded_at = 0 }
+        local list = { { kind = "address", status = { address = "10.9.0.100/24", interface = "eth0" } },
+            loaded_at = 0 }
         return configured(host, { kind = "arp" }, list)[1].run(node), #host.requests
     end
     equal({ fenced(1.01) }, { true, 3 })

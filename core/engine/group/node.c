@@ -240,7 +240,7 @@ void node_observed(struct group *g, struct group_effects *fx, const struct group
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;
     SET_TEXT(h->detail, ev->u.observed.detail);
-    if (rules->needed && fails_everywhere(g, ev->u.observed.probe)) {
+    if (rules->needed && !g->rules.stateless && fails_everywhere(g, ev->u.observed.probe)) {
         g->recovery_ms = g->now_ms + RECOVERY_MS;
     }
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;

@@ -93,6 +93,7 @@ struct group_rules {
     struct group_remedy_rules remedy[GROUP_ACTIONS_MAX];
     int self_fence;    /* the level, from 1, that waits for the lease of a watcher; 0: none */
     int drill_fence;   /* the first level, from 1, that resets or switches off a node; 0: none */
+    bool stateless;    /* only addresses move, and there is no share: nothing has to recover */
     bool ask;          /* failover="ask" in the configuration */
     int64_t settle_ms; /* after start-up, before anything is started */
     int64_t look_deadline_ms; /* for one fresh look at whether a node serves */

@@ -104,6 +104,7 @@ struct host_limits {
     int64_t seen_ms, seen_ns;       /* clock and meter when last looked at */
     int64_t slow_ns;                /* processor time counted since the entry became slow */
     int64_t turns, ran_ns;          /* how often a coroutine was resumed, and what that took */
+    bool saves;                     /* it reads or writes the start record, which may take longer */
     bool crowded;                   /* memory was refused last to a table with too many keys */
     bool broken;                    /* a limit was reached in this entry: nothing may catch it */
     char why[BATON_ERROR_TEXT_MAX]; /* which limit was reached, and where */

@@ -103,7 +103,8 @@ static bool is_script_name(const char *name)
 {
     const char *suffix = name + strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_/");
 
-    return strcmp(suffix, ".sh") == 0 || strcmp(suffix, ".ps1") == 0 || strcmp(suffix, ".pl") == 0;
+    return strcmp(suffix, ".sh") == 0 || strcmp(suffix, ".ps1") == 0 ||
+           strcmp(suffix, ".pl") == 0 || strcmp(suffix, ".awk") == 0;
 }
 
 static int push_text(lua_State *L)

@@ -366,6 +366,7 @@ static void read_address(lua_State *L, int index, struct world_request *request)
     request->u.address.node = node_name(L, index);
     read_login(L, index, request);
     request->u.address.interface = text(L, index, "interface", site->interface);
+    request->u.address.label = text(L, index, "label", NULL);
     request->u.address.address = text(L, index, "address", site->floating);
     if (request->u.address.node == NULL) {
         run_blame(L, "address wants a node");

@@ -11,6 +11,13 @@ void policy_bind_start_record(struct policy *policy, struct policy_start_record 
     policy->start_record = record;
 }
 
+/* extend_time_budget(): a record of 96 resources takes longer than a policy may. [-0, +0] */
+static int extend_time_budget(lua_State *L)
+{
+    host_policy(L)->limits.saves = true;
+    return 0;
+}
+
 /* read_start_record() → text or nil. [-0, +1] MAY_THROW */
 static int read_start_record(lua_State *L)
 {
@@ -86,6 +93,7 @@ static int push_hash(lua_State *L)
 void start_record_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
+        {"extend_time_budget", extend_time_budget},
         {"read_start_record", read_start_record},
         {"write_start_record", write_start_record},
         {"is_start_record_durable", is_start_record_durable},

@@ -273,6 +273,7 @@ static void read_scalars(lua_State *L, int index)
 
     rules->self_fence = table_int(L, index, "self_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->drill_fence = table_int(L, index, "drill_fence", 0, 0, GROUP_ACTIONS_MAX);
+    rules->stateless = table_bool(L, index, "stateless", false);
     rules->settle_ms = table_ms(L, index, "settle", 10, 0);
     host_policy(L)->table.look_every_ms = table_ms(L, index, "status_every", 2, 0.02);
     rules->look_deadline_ms = table_ms(L, index, "look_deadline", 5, 0.01);

@@ -33,7 +33,7 @@ struct address {
     int family, prefix_len;
     struct sockaddr_storage where;
     char text[INET6_ADDRSTRLEN];
-    char interface[IF_NAMESIZE];
+    char interface[IF_NAMESIZE], label[IF_NAMESIZE];
     struct nl_sock *socket;
     struct event event;
     bool listening;
@@ -137,6 +137,9 @@ static struct rtnl_addr *address_object(const struct address *address, int prefi
     nl_addr_put(local);
     rtnl_addr_set_ifindex(object, address->index);
     rtnl_addr_set_prefixlen(object, prefix_len);
+    if (address->label[0] != '\0') {
+        rtnl_addr_set_label(object, address->label);
+    }
     if (address->family == AF_INET6) {
         /* The old owner is proven out before this one starts, and duplicate address
          * detection would keep the address unusable for a second or more. */
@@ -431,6 +434,9 @@ static bool local_address_start(
     }
     snprintf(address->interface, sizeof address->interface, "%s", interface);
     address->op = wanted->u.address.op;
+    if (address->op == WORLD_ADDRESS_ADD && wanted->u.address.label != NULL) {
+        snprintf(address->label, sizeof address->label, "%s", wanted->u.address.label);
+    }
     if (!connect_kernel(address)) {
         snprintf(why, why_size, "no netlink socket: %s", strerror(errno));
         return false;

@@ -172,7 +172,7 @@ become_command() {
     trap - TERM
     # shellcheck disable=SC3045  # the option is -x in bash and BusyBox, and -w in dash
     ulimit -S -x "$id" 2>/dev/null || ulimit -S -w "$id" 2>/dev/null
-    export BATON_REQUEST="$id" LANG=C.UTF-8
+    export BATON_REQUEST="$id" BATON_SECONDS=$((timeout / 1000)) LANG=C.UTF-8
     prefix=
     if [ -n "$as_login" ] && [ "$as_root" = 0 ]; then
         prefix=$as_login
@@ -354,7 +354,7 @@ announce_address() {
 
 # address.c gives the reasons for the flags of IPv6. BusyBox's ip does not know them.
 add_address() {
-    set -- address add "$cidr" dev "$interface"
+    set -- address add "$cidr" dev "$interface" ${label:+label "$label"}
     find_address
     [ "$output" = "${interface%%:*}" ] ||
         { [ "$family" = 6 ] && run_ip "$@" nodad preferred_lft 0 2>/dev/null; } || run_ip "$@" ||
@@ -425,9 +425,9 @@ check_present() {
     return "$1"
 }
 
-# manage_address OPERATION CIDR INTERFACE
+# manage_address OPERATION CIDR INTERFACE [LABEL]
 manage_address() {
-    cidr=$2 address=${2%/*} interface=$3 family=4 tool=arping
+    cidr=$2 address=${2%/*} interface=$3 label=${4:-} family=4 tool=arping
     case $address in *:*) family=6 tool=ndptool ;; esac
     command -v ip >/dev/null || {
         echo "ip (iproute2) is not installed" >&2

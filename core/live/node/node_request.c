@@ -104,6 +104,13 @@ static bool is_cidr(const char *text)
            inet_pton(strchr(address, ':') != NULL ? AF_INET6 : AF_INET, address, &binary) == 1;
 }
 
+static bool is_interface_name(const char *name)
+{
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:");
+
+    return len > 0 && len < IF_NAMESIZE && name[len] == '\0';
+}
+
 static enum baton_err build_address(
     const struct config_node *node, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
@@ -114,7 +121,7 @@ static enum baton_err build_address(
         [WORLD_ADDRESS_UNIQUE] = "unique",
     };
     const char *address = wanted->u.address.address, *name = wanted->u.address.interface;
-    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:");
+    const char *label = wanted->u.address.label;
     enum world_address_op op = wanted->u.address.op;
 
     if (config_node_is_windows(node)) {
@@ -125,14 +132,20 @@ static enum baton_err build_address(
     if (!is_cidr(address)) {
         return baton_fail(error, BATON_INVALID, "\"%.100s\" is not an address", address);
     }
-    if (len == 0 || len >= IF_NAMESIZE || name[len] != '\0') {
+    if (!is_interface_name(name)) {
         return baton_fail(error, BATON_INVALID, "\"%.100s\" is not a valid interface name", name);
+    }
+    if (label != NULL && !is_interface_name(label)) {
+        return baton_fail(error, BATON_INVALID, "\"%.100s\" is not a valid label", label);
     }
     out->verb = "address";
     out->changes = op == WORLD_ADDRESS_ADD || op == WORLD_ADDRESS_DELETE;
     frame_add_field(out, "arg", operations[op]);
     frame_add_field(out, "arg", address);
     frame_add_field(out, "arg", name);
+    if (label != NULL) {
+        frame_add_field(out, "arg", label);
+    }
     return BATON_OK;
 }
 

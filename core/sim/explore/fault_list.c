@@ -94,6 +94,17 @@ static bool is_service(const char *thing)
     return strcmp(thing, "service") == 0 || strncmp(thing, "service:", 8) == 0;
 }
 
+/* Of many addresses, the first two and the last stand for all. */
+static bool is_redundant(const struct sim *sim, const char *thing)
+{
+    for (int i = 2; i < sim->n_addresses - 1; i++) {
+        if (strcmp(thing, "address") != 0 && strcmp(thing, sim->address[i].thing) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Of each node in turn: the node itself, its services, its other things. */
 static void add_of_nodes(
     struct menu *menu, const struct sim *sim, const struct menu_portion *portion)
@@ -117,7 +128,7 @@ static void add_of_nodes(
                     action.fault.what, sizeof action.fault.what, "%s",
                     thing[7] == ':' ? thing + 8 : "");
                 fault_list_add(menu, &action, false);
-            } else if (shape == SIM_SHAPE_THING) {
+            } else if (shape == SIM_SHAPE_THING && !is_redundant(sim, thing)) {
                 snprintf(action.fault.what, sizeof action.fault.what, "%s", thing);
                 fault_list_add(menu, &action, false);
             }
@@ -158,6 +169,9 @@ static void add_links(
         if (site->share != NULL && ways) {
             fault_list_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
         }
+    }
+    if (sim->has_replica && ways) {
+        fault_list_add_link(menu, portion, SIM_NODE, SIM_NODE + 1, false);
     }
     if (site->gateway != NULL || site->n_witnesses > 0) {
         fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_GATEWAY, false);

@@ -42,7 +42,7 @@ const char *time_limit_blamed(const struct limit *limit); /* "": nobody said any
 /* ---- fault_list.c: the actions that are worth trying ------------------------------------------
  */
 
-#define MENU_MAX         512
+#define MENU_MAX         4096
 #define MENU_EFFECTS_MAX 32
 
 struct menu_item {

@@ -35,7 +35,7 @@ static bool obeys(const struct sim_node *node, bool starts)
         const struct sim_thing *thing = &node->thing[i];
 
         if (thing->outside || thing->survives_kill || (thing->orphaned && thing->keeps_up) ||
-            (starts && thing->loops)) {
+            (starts && (thing->loops || !sim_copy_is_current(thing)))) {
             return false;
         }
         if (thing->hung || (starts && (thing->jammed || thing->broken || thing->slow)) ||
@@ -176,8 +176,8 @@ int liveness_find_node(const struct player *player)
         const struct sim_node *n = &sim->node[i];
         bool could = can_be_ordered(player, sim, i) && is_workable(n) && n->share == SIM_SHARE_OK &&
                      !n->share_cut && n->jumped_ms == 0 && obeys(n, true) &&
-                     starts_in_time(player, n) && passes(sim, SIM_GATEWAY, SIM_NODE + i) &&
-                     passes(sim, SIM_SHARE, SIM_NODE + i);
+                     !sim_lacks_requirement(sim, i) && starts_in_time(player, n) &&
+                     passes(sim, SIM_GATEWAY, SIM_NODE + i) && passes(sim, SIM_SHARE, SIM_NODE + i);
 
         for (j = 0; j < sim->n_nodes; j++) {
             could = could && (j == i || is_known_out(player, sim, j));

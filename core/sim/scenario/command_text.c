@@ -153,6 +153,8 @@ static void print_address(struct line *line, const struct world_request *request
         put_argv(line, (const char *const[]){"ip", "address", "add", full, "dev", interface, NULL});
         if (strchr(address, ':') != NULL) {
             put_argv(line, (const char *const[]){"nodad", "preferred_lft", "0", NULL});
+        } else if (request->u.address.label != NULL) {
+            put_argv(line, (const char *const[]){"label", request->u.address.label, NULL});
         }
         break;
     case WORLD_ADDRESS_DELETE:

@@ -92,7 +92,8 @@ static bool answers_client(const struct sim *sim, int node)
     int i;
 
     for (i = 0; i < at->n_things; i++) {
-        if (model_is_service(at->thing[i].name) && (at->thing[i].hung || at->thing[i].broken)) {
+        if (model_is_service(at->thing[i].name) && (at->thing[i].hung || at->thing[i].broken ||
+                                                    replica_is_suspended(sim, &at->thing[i]))) {
             return false;
         }
     }
@@ -300,9 +301,11 @@ static void keep_sight(struct sim *sim)
 void availability_count(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
-    bool client = client_served(sim), changed;
+    bool client, changed;
     int serving = availability_replaced(sim), i;
 
+    replica_update(sim);
+    client = client_served(sim);
     sim_account(sim);
     lifecycle_update(sim);
     keep_causes(sim, cause);

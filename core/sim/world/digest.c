@@ -58,7 +58,8 @@ static uint64_t mix_lifecycle(uint64_t hash, const struct sim *sim, const struct
 {
     hash = digest_mix(
         hash, (uint64_t)thing->job << 8 | (uint64_t)thing->hand << 16 |
-                  (uint64_t)thing->auto_restart << 19 |
+                  (uint64_t)thing->auto_restart << 19 | (uint64_t)thing->was_up << 20 |
+                  (uint64_t)thing->copy << 24 |
                   (uint64_t)(thing->orphaned | thing->outside << 1 | thing->survives_stop << 2 |
                              thing->survives_kill << 3 | thing->loops << 4));
     if (thing->job != SIM_JOB_NONE) {
@@ -89,7 +90,7 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
             hash, node->off_ms == GROUP_NEVER_MS ? 1 : (uint64_t)(node->off_ms - sim->now_ms) << 1);
     }
     if (node->old.exists) {
-        hash = digest_mix(hash, (uint64_t)node->old.up << 1 | node->old.serves);
+        hash = digest_mix(hash, 2 | (uint64_t)node->old.serves);
     }
     hash = mix_clock(hash, sim, at, node->drift_ppm);
     hash = watcher_mix(mix_cause(hash, sim, at), sim, at);

@@ -17,12 +17,12 @@ void exclusion_start_by_hand(struct sim_thing *thing)
     thing->hand = SIM_HAND_UNSEEN;
 }
 
-void exclusion_report(struct sim *sim, int node, unsigned things)
+void exclusion_report(struct sim *sim, int node, const uint8_t *things)
 {
     struct sim_node *at = &sim->node[node];
 
     for (int i = 0; i < at->n_things; i++) {
-        if (things & 1u << i && at->thing[i].hand == SIM_HAND_UNSEEN) {
+        if (things[i / 8] & 1u << i % 8 && at->thing[i].hand == SIM_HAND_UNSEEN) {
             at->thing[i].hand = SIM_HAND_SEEN;
             at->thing[i].seen_ms = sim->now_ms;
         }

@@ -289,7 +289,7 @@ static void affect(struct sim *sim, struct event *event)
     if (event->spell == SIM_ACTION_FAILS || event->spell == SIM_ACTION_LIES || verb == NULL) {
         return;
     }
-    if (watcher_serve(sim, event) || power(sim, event, thing, verb) ||
+    if (watcher_serve(sim, event) || replica_serve(sim, event) || power(sim, event, thing, verb) ||
         switch_share(sim, event, thing, verb) || elsewhere(sim, event, thing, verb) ||
         event->node == GROUP_NOBODY) {
         return;
@@ -439,7 +439,7 @@ static void answer_question(struct sim *sim, struct event *event)
         status_answer(sim, event);
         return;
     }
-    if (verb == NULL || watcher_serve(sim, event)) {
+    if (verb == NULL || watcher_serve(sim, event) || replica_serve(sim, event)) {
         return;
     }
     if (ask_of_other(sim, event, thing, verb, &yes)) {

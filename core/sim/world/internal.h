@@ -30,7 +30,7 @@
 #define SIM_WORDS_MAX  96 /* "service:postfix.start" */
 #define SIM_SPELLS_MAX 32
 #define SIM_MOVES_MAX  (SIM_THINGS_MAX * 2)
-#define SIM_KNOWN_MAX  64
+#define SIM_KNOWN_MAX  (SIM_THINGS_MAX * 2)
 #define SIM_WALL_MS    INT64_C(1767225600000) /* 2026-01-01T00:00:00Z, at time 0 */
 
 /* ---- queue.c ----------------------------------------------------------------------------- */
@@ -91,11 +91,11 @@ enum event_end {
 
 /* What only few events carry. */
 struct event_more {
-    char words[SIM_WORDS_MAX]; /* effect or question */
-    int version;               /* of its command */
-    char *text;                /* HTTP: the body; ADDRESS: "10.9.0.100/24 … eth0" */
-    char *out;                 /* a status check: its output; `text` has its items */
-    unsigned reported;         /* a status check: the things started by hand that it covers */
+    char words[SIM_WORDS_MAX];                /* effect or question */
+    int version;                              /* of its command */
+    char *text;                               /* HTTP: the body; ADDRESS: "10.9.0.100/24 … eth0" */
+    char *out;                                /* a status check: its output; `text` has its items */
+    uint8_t reported[SIM_THINGS_MAX / 8 + 1]; /* a bit for each hand-started thing in a status */
     struct group_record *record;
     int n_records;
     int64_t seq;
@@ -191,6 +191,19 @@ int edit_model_cut_version(char *words);
 bool edit_model_hides(const struct sim_thing *thing, int version);
 /* A service that was added or removed is not missed while another one runs on the node. */
 bool edit_model_is_spare(const struct sim_node *node, const struct sim_thing *thing);
+
+/* ---- replica.c --------------------------------------------------------------------------- */
+
+/* Is it the thing of a replicated disk? */
+bool replica_is(const char *thing);
+/* Does this primary wait for its handler, so that nothing is written? */
+bool replica_is_suspended(const struct sim *sim, const struct sim_thing *thing);
+/* True if DRBD refuses the start of this thing, or lets it wait for the handler. */
+bool replica_holds_back(struct sim *sim, struct sim_thing *thing);
+/* Connects the copies if they can reach each other. */
+void replica_update(struct sim *sim);
+/* Answers or carries out a request about a copy. False if it is none. */
+bool replica_serve(struct sim *sim, struct event *event);
 
 /* ---- model.c ----------------------------------------------------------------------------- */
 
@@ -417,7 +430,7 @@ void exclusion_start_twice(struct sim *sim, int node, const char *thing);
 /* The file server lets the node in again, which is unsafe if the node could still write. */
 void exclusion_give_share_back(struct sim *sim, int node);
 /* Baton has received the status of these things of the node, a bit for each. */
-void exclusion_report(struct sim *sim, int node, unsigned things);
+void exclusion_report(struct sim *sim, int node, const uint8_t *things);
 /* A start that Baton sent at `sent_ms` takes effect. Sets `sim->unsafe` if it must not. */
 void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t sent_ms);
 

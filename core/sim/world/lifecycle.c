@@ -24,7 +24,9 @@ static void begin_job(struct sim *sim, struct sim_thing *thing, enum sim_job job
 /* The service manager runs the start: the processes exist from now on. */
 static void run_start(struct sim *sim, int node, struct sim_thing *thing)
 {
-    if (thing->loops) {
+    if (replica_holds_back(sim, thing)) {
+        thing->job = thing->job == SIM_JOB_STARTING ? thing->job : SIM_JOB_NONE;
+    } else if (thing->loops) {
         begin_job(sim, thing, SIM_JOB_LOOPING, 0);
     } else if (thing->start_ms > 0) {
         begin_job(sim, thing, SIM_JOB_STARTING, thing->start_ms);

@@ -135,12 +135,14 @@ int model_address(const struct sim *sim, const char *ip, size_t len)
 
 bool sim_is_address(const char *thing)
 {
-    return strncmp(thing, "address", 7) == 0 && (thing[7] == '\0' || thing[7] == ':');
+    return thing[0] == 'a' && strncmp(thing, "address", 7) == 0 &&
+           (thing[7] == '\0' || thing[7] == ':');
 }
 
 bool model_is_service(const char *thing)
 {
-    return strncmp(thing, "service", 7) == 0 && (thing[7] == '\0' || thing[7] == ':');
+    return thing[0] == 's' && strncmp(thing, "service", 7) == 0 &&
+           (thing[7] == '\0' || thing[7] == ':');
 }
 
 bool model_means(const char *name, const char *thing)
@@ -204,6 +206,7 @@ void sim_declare_resource(struct sim *sim, const char *thing, int port, bool exc
         snprintf(resource->thing, sizeof resource->thing, "%s", thing);
         resource->port = port;
         resource->exclusive = exclusive;
+        sim->has_replica = sim->has_replica || (sim->n_nodes == 2 && replica_is(thing));
     }
 }
 
@@ -388,7 +391,7 @@ void model_replace(struct sim *sim, int node)
         at->old.serves = sim_serves(sim, node);
         at->old.fencing_token = at->fencing_token;
         for (int i = 0; i < at->n_things; i++) {
-            at->old.up |= (unsigned)(at->thing[i].up && !at->hung) << i;
+            at->thing[i].was_up = at->thing[i].up && !at->hung;
         }
     }
     memset(&at->fencing_token, 0, sizeof at->fencing_token);
@@ -403,7 +406,8 @@ void model_put_back(struct sim *sim, int node)
     model_power_off(sim, node);
     model_boot(sim, node);
     for (int i = 0; i < at->n_things; i++) {
-        if (at->old.up & 1u << i) {
+        if (at->thing[i].was_up) {
+            at->thing[i].was_up = false;
             model_set(sim, node, &at->thing[i], true);
             exclusion_start_by_hand(&at->thing[i]);
         }

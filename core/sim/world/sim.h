@@ -60,7 +60,7 @@
 #include "engine/world.h"
 
 #define SIM_NODES_MAX        GROUP_NODES_MAX
-#define SIM_THINGS_MAX       (7 + SITE_ADDRESSES_MAX)
+#define SIM_THINGS_MAX       (7 + GROUP_RESOURCES_MAX)
 #define SIM_NAME_MAX         64
 #define SIM_SSH_PORT         22
 #define SIM_WINRM_PORT       5986
@@ -245,12 +245,16 @@ struct sim_thing {
     int64_t seen_ms;   /* SEEN: since when */
     int version;       /* of the commands that have started it: see edit_model.c */
     bool optional;     /* an edit has added or removed it */
+    bool was_up;       /* on the machine that has lost the node's name */
+    uint8_t copy;      /* of a replicated disk: see replica.c */
     /* Faults that are in force: */
     int64_t start_ms, stop_ms, queue_ms;
     bool survives_stop, survives_kill, loops;
 };
 /* True if the thing has neither a process nor a job. */
 bool sim_is_stopped(const struct sim_thing *thing);
+/* False for a replicated disk whose copy on this node is stale, or can't be known not to be. */
+bool sim_copy_is_current(const struct sim_thing *thing);
 
 struct sim_resource { /* see sim_declare_resource */
     char thing[SIM_NAME_MAX];
@@ -322,7 +326,6 @@ struct sim_node {
     int64_t hung_at_ms, suspended_ms; /* when it began to hang last; how long it hung before */
     struct {                          /* the machine that had this name before; nobody reaches it */
         bool exists, serves;
-        unsigned up; /* its things, a bit each */
         struct world_fencing_token fencing_token;
     } old;
     int64_t jumped_ms; /* what its clock has jumped by, in all: its monotonic clock has not */
@@ -405,7 +408,7 @@ struct sim {
     double drift_ppm;
     bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
     bool veto;
-    bool has_share;
+    bool has_share, has_replica;
     int64_t job_ended_ms; /* when a node last finished a job or a shutdown */
     bool beyond_watcher;  /* a Windows node counts as fenced, but its watcher has failed */
     bool hears_nodes;     /* a fence relies on ARP, so the nodes' own answers are modelled */
@@ -478,6 +481,8 @@ void sim_edit_resources(struct sim *sim, const struct sim_resource *resource, in
 void sim_excuse(struct sim *sim, int node);
 /* An effect that an action of the policy declares: faults may name it, and its thing. */
 void sim_declares(struct sim *sim, const char *effect);
+/* Is a thing missing on the node that the policy only requires, and can't start? */
+bool sim_lacks_requirement(const struct sim *sim, int node);
 /* This node serves at the start. More than one call: several serve. */
 void sim_serves_at_start(struct sim *sim, int node);
 

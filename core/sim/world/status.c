@@ -102,7 +102,7 @@ static void format_item(struct sim *sim, struct event *event, char *item, char *
         seen = thing->outside ? NULL : thing; /* only a port shows that */
     }
     if (seen != NULL && seen->hand == SIM_HAND_UNSEEN) {
-        event->more->reported |= 1u << (seen - at->thing);
+        event->more->reported[(seen - at->thing) / 8] |= (uint8_t)(1u << (seen - at->thing) % 8);
     }
 }
 

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Runs all status checks of a group. The arguments are commands, each preceded by the number of its words.
+# Runs all status checks of a group. The last digit of $1 is 1 if a check may repeat an earlier result.
+# The other arguments are commands, each preceded by the number of its words.
 # Each line that the command number N prints, also on stderr, is printed as "N LINE". A command that fails is
 # followed by "N exit CODE".
 
@@ -14,10 +15,17 @@ run_command() {
     eval "$script"
 }
 
+# shellcheck disable=SC2034,SC2154  # for the checks; status_request.lua sets $status_timeout
+{
+    case $1 in *1) may_reuse=true ;; *) may_reuse=false ;; esac
+    IFS=. read -r now _ </proc/uptime
+    wait_until=$((now + (${status_timeout%.*} + 2) / 2)) # until then a check may wait for a program in the background
+}
+shift
 item=0
 while [ $# -gt 0 ]; do
     item=$((item + 1))
-    output=$(run_command "$@" </dev/null 2>&1)
+    output=$(exec </dev/null 2>&1; run_command "$@") # Without exec, a background job would inherit saved streams.
     code=$?
     shift $(($1 + 1))
     while [ -n "$output" ]; do

@@ -9,6 +9,7 @@ read_clock() { IFS=. read -r now _ </proc/uptime; }
 stop_within() {
     read_clock
     end=$((now + $3))
+    export BATON_SECONDS="$3" # as node.sh does
     until try "$1" "$2"; do
         read_clock
         [ "$now" -le $end ] || return 1

@@ -122,7 +122,7 @@ check "... the first stays where it is" serves server02 server01
 
 start_afresh
 as_root=("Which servers" "$one $two" "[root]" "" "$key1" y "password:" "$password"
-    "$key2" y "password:" "$password" "[redis-server.service]" "" "[6379]" "")
+    "$key2" y "password:" "$password" "[share]" "" "[redis-server.service]" "" "[6379]" "")
 state >"$LAB_DIR/before"
 check "no to a host key" talk 1 "${as_root[@]:0:5}" ""
 check "Ctrl-C" talk 130 "${as_root[@]}" "floating address" $'\003'
@@ -135,7 +135,7 @@ start_afresh
 on_both let_root_in prohibit-password && lab_serve_on server02
 as_alice=("Which servers" "$one,$two" "[root]" alice "$key1" y "password:" "$password"
     "sudo on $one: " wrong "sudo on $one: " "$password" "$key2" y "password:" "$password"
-    "sudo on $two: " "$password" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
+    "sudo on $two: " "$password" "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
     "[redis-server]" "" "take it over")
 state >"$LAB_DIR/before"
 check "no to taking over" talk 1 "${as_alice[@]}" n

@@ -41,6 +41,7 @@ struct args {
     int64_t limit; /* 0: not given, as the others here */
     int64_t seed, faults, depth, seeds, jobs, time_s;
     const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share, *fence;
+    const char *shape, *device, *directory;
     int64_t ssh_port;
     bool take_over;
     int n_sets;

@@ -38,31 +38,54 @@ static void catch_signals(void)
 
 /* ---- What runs already ------------------------------------------------------------------- */
 
-/* The service stays where its clients are: with the address, else on the first that runs it. */
+static const char *name_anchor(const struct wizard *wizard, const struct new_server *server)
+{
+    return server->has_disk ? wizard->device : wizard->floating;
+}
+
+/* The service stays with its disk or its address, else on the first server that runs it. */
 static bool find_owner(struct wizard *wizard)
 {
     struct new_server *server, *runs = NULL;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
-        if (server->has_address && wizard->owner != NULL) {
+        if ((server->has_address || server->has_disk) && wizard->owner != NULL) {
             return new_fail(
-                wizard, BATON_REFUSED, "%s is on %s and on %s. Remove it from one of them",
-                wizard->floating, wizard->owner->name, server->name);
+                wizard, BATON_REFUSED, "%s is on %s, and %s on %s. Remove it from one of them",
+                name_anchor(wizard, wizard->owner), wizard->owner->name,
+                name_anchor(wizard, server), server->name);
         }
-        wizard->owner = server->has_address ? server : wizard->owner;
-        runs = runs == NULL && server->runs ? server : runs;
+        wizard->owner = server->has_address || server->has_disk ? server : wizard->owner;
+        runs = runs == NULL && server->runs && wizard->shape != NEW_PROXY ? server : runs;
     }
     if (wizard->owner != NULL && !wizard->owner->runs && runs != NULL) {
         return new_fail(
-            wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop it, or remove the address",
-            wizard->floating, wizard->owner->name, wizard->unit, runs->name);
+            wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop it, or remove %s",
+            name_anchor(wizard, wizard->owner), wizard->owner->name, wizard->unit, runs->name,
+            name_anchor(wizard, wizard->owner));
     }
     wizard->owner = wizard->owner != NULL ? wizard->owner : runs;
     return true;
 }
 
+/* A proxy starts at boot on every server, and any other service on none. */
+static bool must_change_boot(const struct wizard *wizard, const struct new_server *server)
+{
+    return server->enabled != (wizard->shape == NEW_PROXY);
+}
+
+static bool must_stop(const struct wizard *wizard, const struct new_server *server)
+{
+    return server->runs && server != wizard->owner && wizard->shape != NEW_PROXY;
+}
+
+static bool must_start(const struct wizard *wizard, const struct new_server *server)
+{
+    return !server->runs && wizard->shape == NEW_PROXY;
+}
+
 /* Baton would restart a healthy service, and then move it, if its probe could not reach it. */
-static bool owner_answers(struct wizard *wizard)
+static bool server_answers(struct wizard *wizard, const struct new_server *server)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
     struct timeval patience = {CONNECT_S, 0};
@@ -71,8 +94,8 @@ static bool owner_answers(struct wizard *wizard)
     int fd;
 
     snprintf(port, sizeof port, "%d", wizard->port);
-    if (wizard->port == 0 || wizard->owner == NULL || !wizard->owner->runs ||
-        getaddrinfo(wizard->owner->address, port, &hints, &found) != 0) {
+    if (wizard->port == 0 || !server->runs || must_stop(wizard, server) ||
+        getaddrinfo(server->address, port, &hints, &found) != 0) {
         return true;
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -83,13 +106,23 @@ static bool owner_answers(struct wizard *wizard)
             &wizard->error, BATON_REFUSED,
             "%s runs on %s, but %s port %s does not answer: %s. Baton would take it for dead. Let "
             "it listen on all addresses and open the firewall, or use --port none",
-            wizard->unit, wizard->owner->name, wizard->owner->address, port,
+            wizard->unit, server->name, server->address, port,
             strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
     }
     if (fd >= 0) {
         close(fd);
     }
     freeaddrinfo(found);
+    return ok;
+}
+
+static bool servers_answer(struct wizard *wizard)
+{
+    bool ok = true;
+
+    for (int i = 0; ok && i < wizard->n_servers; i++) {
+        ok = server_answers(wizard, &wizard->server[i]);
+    }
     return ok;
 }
 
@@ -103,26 +136,34 @@ static void print_plan(const struct wizard *wizard)
     fprintf(out, "\nBaton will:\n  - make the key %s\n", wizard->key);
     for (server = wizard->server; server < end; server++) {
         fprintf(out, "  - let that key log in as root on %s\n", server->name);
-        if (server->enabled) {
-            fprintf(out, "  - disable %s at boot on %s\n", wizard->unit, server->name);
+        if (must_change_boot(wizard, server)) {
+            fprintf(
+                out, "  - %s %s at boot on %s\n", server->enabled ? "disable" : "enable",
+                wizard->unit, server->name);
         }
     }
     fprintf(out, "  - check the servers, and take all this back if a check fails\n");
     for (server = wizard->server; server < end; server++) {
-        if (server->runs && server != wizard->owner) {
+        if (must_stop(wizard, server)) {
             fprintf(
                 out, "  - STOP %s on %s: only one server may run it\n", wizard->unit, server->name);
+        } else if (must_start(wizard, server)) {
+            fprintf(out, "  - start %s on %s\n", wizard->unit, server->name);
         }
     }
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
     new_print_group(wizard, out);
     fprintf(out, "\n  - start batond; one that runs is reloaded or restarted\n");
     server = wizard->owner != NULL ? wizard->owner : wizard->server;
-    fprintf(
-        out, "  - %s %s on %s%s%s\n", server->runs ? "take over the running" : "start",
-        wizard->unit, server->name, wizard->floating[0] != '\0' ? ", with the address " : "",
-        wizard->floating);
-    if (wizard->self_fencing) {
+    if (wizard->shape == NEW_PROXY) {
+        fprintf(out, "  - keep the address %s on %s\n", wizard->floating, server->name);
+    } else {
+        fprintf(
+            out, "  - %s %s on %s%s%s\n", server->runs ? "take over the running" : "start",
+            wizard->unit, server->name, wizard->floating[0] != '\0' ? ", with the address " : "",
+            wizard->floating);
+    }
+    if (wizard->has_fence && wizard->shape != NEW_PROXY) {
         fprintf(out, "  - let the active server RESET itself if it loses batond and the share\n");
     }
     if (server != wizard->server) {
@@ -139,7 +180,9 @@ static bool get_consent(struct wizard *wizard)
     if (wizard->owner != NULL && !wizard->args->take_over) {
         snprintf(
             question, sizeof question, "%s is in use on %s. May Baton take it over?",
-            wizard->owner->runs ? wizard->unit : wizard->floating, wizard->owner->name);
+            wizard->owner->runs && wizard->shape != NEW_PROXY ? wizard->unit
+                                                              : name_anchor(wizard, wizard->owner),
+            wizard->owner->name);
         if (!new_ask_yes(wizard, question, "--take-over")) {
             return false;
         }
@@ -216,8 +259,9 @@ static bool prepare_server(struct wizard *wizard, struct new_server *server)
         return false;
     }
     fprintf(wizard->out, "Baton's key logs in on %s.\n", server->name);
-    server->disabled = server->enabled;
-    return !server->enabled || new_systemctl(wizard, server, "disable");
+    server->boot_changed = must_change_boot(wizard, server);
+    return !server->boot_changed ||
+           new_systemctl(wizard, server, server->enabled ? "disable" : "enable");
 }
 
 static bool make_changes(struct wizard *wizard)
@@ -230,9 +274,11 @@ static bool make_changes(struct wizard *wizard)
     }
     ok = ok && passes_preflight(wizard) && !new_stopped;
     for (server = wizard->server; ok && server < end; server++) {
-        if (server->runs && server != wizard->owner) {
+        if (must_stop(wizard, server)) {
             ok = new_systemctl(wizard, server, "stop");
             server->stopped = true;
+        } else if (must_start(wizard, server)) {
+            ok = new_systemctl(wizard, server, "start");
         }
     }
     return ok && new_install_draft(wizard);
@@ -247,7 +293,8 @@ static bool new_undo(struct wizard *wizard)
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
         if ((server->key_added && !new_remove_key(wizard, server)) ||
-            (server->disabled && !new_systemctl(wizard, server, "enable"))) {
+            (server->boot_changed &&
+             !new_systemctl(wizard, server, server->enabled ? "enable" : "disable"))) {
             fprintf(wizard->out, "Not taken back: %s\n", wizard->error.text);
             all = false;
         }
@@ -414,7 +461,7 @@ static int run_steps(struct wizard *wizard)
     static const char untouched[] = "Nothing was changed.";
 
     if (!new_read_existing(wizard) || !new_read_password(wizard) || !new_ask_all(wizard) ||
-        !find_owner(wizard) || !owner_answers(wizard)) {
+        !find_owner(wizard) || !servers_answer(wizard)) {
         return report_failure(wizard, untouched);
     }
     new_name_files(wizard);

@@ -3,6 +3,7 @@
  *   new.c            the order of things: the plan, the changes, the start
  *   new_questions.c  the questions, and what makes an answer wrong
  *   new_address.c    where the floating address belongs
+ *   new_disk.c       which disk moves with the service
  *   new_fence.c      whether self-fencing is possible, and what is said about fences
  *   new_server.c     what is looked at and changed on a server
  *   new_ssh.c        host keys, logins and sudo, by OpenSSH's own programs
@@ -24,14 +25,20 @@
 #define NEW_WORD_SIZE   256
 #define NEW_OUTPUT_SIZE 65536
 
+enum new_shape {
+    NEW_SHARE = 0, /* A service moves; its data, if any, are in a shared directory. */
+    NEW_DISK,      /* A service moves, and a disk with it. */
+    NEW_PROXY,     /* Only the address moves; the service runs on all servers. */
+};
+
 struct new_server {
     char host[NEW_WORD_SIZE]; /* As the administrator typed it. */
     char address[INET6_ADDRSTRLEN];
     char name[64];
     char *password; /* For sudo; NULL if none is needed. */
     json_t *facts;  /* What the server reported: a list of texts for each kind. */
-    bool runs, enabled, has_address, stopped;
-    bool key_added, disabled; /* Changes that new_undo takes back. */
+    bool runs, enabled, has_address, has_disk, stopped;
+    bool key_added, boot_changed; /* Changes that new_undo takes back. */
 };
 
 struct wizard {
@@ -50,7 +57,10 @@ struct wizard {
     char user[NEW_WORD_SIZE], unit[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
     char floating[INET6_ADDRSTRLEN], interface[32]; /* Empty without a floating address. */
     int prefix, port;                               /* Port 0: the unit's state is probed. */
-    bool share_mounted, self_fencing;
+    enum new_shape shape;
+    char device[NEW_WORD_SIZE], directory[NEW_WORD_SIZE];
+    bool share_mounted;
+    bool has_fence; /* The one that suits the shape: see new_fence_kind. */
 
     char *key, *public_key, *known_hosts, *draft; /* Paths beside the configuration. */
     bool key_made, known_hosts_made;
@@ -76,10 +86,19 @@ char *new_ask_password(struct wizard *wizard, const char *question);
 bool new_has_ip(const struct new_server *server, const char *ip);
 bool new_take_address(struct wizard *wizard, const char *answer);
 
+/* ---- new_disk.c ---- */
+
+bool new_take_device(struct wizard *wizard, const char *answer);
+bool new_take_directory(struct wizard *wizard, const char *answer);
+/* What any server has reported of the device, or NULL. */
+const char *new_disk_fact(const struct wizard *wizard, const char *kind);
+
 /* ---- new_fence.c ---- */
 
+/* The fence that needs no hardware: "arp" if only the address moves, else "self". */
+const char *new_fence_kind(const struct wizard *wizard);
 bool new_take_fence(struct wizard *wizard, const char *answer);
-/* Prints advice, and offers self-fencing with its price if the servers can do it. If they can't and
+/* Prints advice, and offers that fence with its price if the servers can do it. If they can't and
  * --fence asks for it, that is an error. */
 bool new_offer_fence(struct wizard *wizard, bool *offered);
 /* Prints what the new group does if its active server does not answer. */
@@ -91,9 +110,10 @@ bool new_look_at_server(struct wizard *wizard, struct new_server *server);
 bool new_look_at_unit(struct wizard *wizard, struct new_server *server, const char *unit);
 bool new_look_at_address(struct wizard *wizard, struct new_server *server);
 bool new_look_at_share(struct wizard *wizard, struct new_server *server, const char *path);
+bool new_look_at_disk(struct wizard *wizard, struct new_server *server);
 /* `script` has the watcher's own checks. */
 bool new_look_at_fencing(struct wizard *wizard, struct new_server *server, const char *script);
-/* What these five found, by its kind; NULL after the last. */
+/* What these six found, by its kind; NULL after the last. */
 const char *new_fact(const struct new_server *server, const char *kind, size_t index);
 bool new_has_fact(const struct new_server *server, const char *kind, const char *text);
 

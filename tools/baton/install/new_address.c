@@ -116,7 +116,9 @@ bool new_take_address(struct wizard *wizard, const char *answer)
         wizard->server[i].has_address = false;
     }
     if (strcmp(answer, NEW_NONE) == 0) {
-        return true;
+        return wizard->shape != NEW_PROXY ||
+               new_fail(
+                   wizard, BATON_INVALID, "a proxy needs a floating address: nothing else moves");
     }
     if (!read_network(answer, &floating) || floating.interface[0] != '\0') {
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);

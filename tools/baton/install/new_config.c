@@ -86,29 +86,74 @@ static void print_escaped(FILE *out, const char *before, const char *text, const
     xmlFree(escaped);
 }
 
+static void print_parameter(FILE *out, const char *name, const char *value)
+{
+    fprintf(out, "        <set name=\"%s\"", name);
+    print_escaped(out, " value=\"", value, "\"/>\n");
+}
+
+static void print_disk(const struct wizard *wizard, FILE *out)
+{
+    const char *drbd = new_disk_fact(wizard, "drbd");
+    const char *volume_group = new_disk_fact(wizard, "volume-group");
+
+    if (drbd != NULL) {
+        print_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
+    } else if (volume_group != NULL) {
+        fprintf(out, "      <ocf name=\"volumes\" agent=\"LVM-activate\">\n");
+        print_parameter(out, "vgname", volume_group);
+        print_parameter(out, "vg_access_mode", "system_id");
+        fprintf(out, "      </ocf>\n");
+    }
+    fprintf(out, "      <ocf name=\"data\" agent=\"Filesystem\">\n");
+    print_parameter(out, "device", wizard->device);
+    print_parameter(out, "directory", wizard->directory);
+    print_parameter(out, "fstype", new_disk_fact(wizard, "fstype"));
+    fprintf(out, "      </ocf>\n");
+}
+
+static void print_unit(const struct wizard *wizard, FILE *out, const char *before)
+{
+    print_escaped(out, before, wizard->unit, "\"");
+    if (wizard->port != 0) {
+        fprintf(out, " port=\"%d\"", wizard->port);
+    }
+    fprintf(out, "/>\n");
+}
+
+static void print_resources(const struct wizard *wizard, FILE *out)
+{
+    if (wizard->shape == NEW_PROXY) {
+        print_unit(wizard, out, "    <require unit=\"");
+    }
+    fprintf(out, "    <resources>\n");
+    if (wizard->shape == NEW_DISK) {
+        print_disk(wizard, out);
+    }
+    if (wizard->floating[0] != '\0') { /* Before the service, so that it can bind it. */
+        fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
+        print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
+    }
+    if (wizard->shape != NEW_PROXY) {
+        print_unit(wizard, out, "      <unit name=\"");
+    }
+    fprintf(out, "    </resources>\n");
+}
+
 void new_print_group(const struct wizard *wizard, FILE *out)
 {
     char port[32] = "";
     int i;
 
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
-    fprintf(out, "    <resources>\n");
-    if (wizard->floating[0] != '\0') { /* First, so that the service can bind it. */
-        fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
-    }
-    print_escaped(out, "      <unit name=\"", wizard->unit, "\"");
-    if (wizard->port != 0) {
-        fprintf(out, " port=\"%d\"", wizard->port);
-    }
-    fprintf(out, "/>\n    </resources>\n");
+    print_resources(wizard, out);
     if (wizard->share[0] != '\0') {
         print_escaped(out, "    <share path=\"", wizard->share, "\"/>\n");
     }
-    if (wizard->self_fencing) {
-        fprintf(out, "    <fence kind=\"self\"/>\n");
+    if (wizard->has_fence) {
+        fprintf(out, "    <fence kind=\"%s\"/>\n", new_fence_kind(wizard));
     }
-    if (!wizard->share_mounted) {
+    if (wizard->share[0] != '\0' && !wizard->share_mounted) {
         fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
     }
     if (wizard->args->ssh_port != 0) {

@@ -54,25 +54,40 @@ static void recommend_hypervisor(const struct wizard *wizard)
     }
 }
 
+const char *new_fence_kind(const struct wizard *wizard)
+{
+    return wizard->shape == NEW_PROXY ? "arp" : "self";
+}
+
 bool new_take_fence(struct wizard *wizard, const char *answer)
 {
-    wizard->self_fencing = strcmp(answer, "self") == 0 || strcasecmp(answer, "y") == 0 ||
-                           strcasecmp(answer, "yes") == 0;
-    return wizard->self_fencing || strcmp(answer, NEW_NONE) == 0 || strcasecmp(answer, "n") == 0 ||
+    wizard->has_fence = strcmp(answer, new_fence_kind(wizard)) == 0 ||
+                        strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
+    return wizard->has_fence || strcmp(answer, NEW_NONE) == 0 || strcasecmp(answer, "n") == 0 ||
            strcasecmp(answer, "no") == 0 ||
            new_fail(
                wizard, BATON_INVALID,
-               "%s is not an answer here: give self (or y) or " NEW_NONE " (or n). Other fences "
+               "%s is not an answer here: give %s (or y) or " NEW_NONE " (or n). Other fences "
                "are added to the configuration: see baton-fencing(7)",
-               answer);
+               answer, new_fence_kind(wizard));
 }
 
 bool new_offer_fence(struct wizard *wizard, bool *offered)
 {
     char obstacle[2 * NEW_WORD_SIZE];
 
+    if (wizard->shape == NEW_PROXY) {
+        fprintf(
+            wizard->out,
+            "With the ARP fence (--fence arp) the standby takes the address when nobody answers "
+            "for it, as with keepalived.\n"
+            "The price: a server that was only unplugged has the address too, until Baton reaches "
+            "it again.\n");
+        *offered = true;
+        return true;
+    }
     recommend_hypervisor(wizard);
-    if (!wizard->self_fencing && (wizard->args->fence != NULL || wizard->share[0] == '\0')) {
+    if (!wizard->has_fence && (wizard->args->fence != NULL || wizard->share[0] == '\0')) {
         return true;
     }
     if (!find_obstacle(wizard, obstacle, sizeof obstacle)) {
@@ -86,7 +101,7 @@ bool new_offer_fence(struct wizard *wizard, bool *offered)
             "person.\n"
             "The price: the active server resets itself, as in a power cut, when it has reached "
             "neither batond nor the share for 20 seconds, or when its stop fails.\n");
-    } else if (wizard->self_fencing) {
+    } else if (wizard->has_fence) {
         return new_fail(
             wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",
             obstacle);
@@ -98,7 +113,10 @@ bool new_offer_fence(struct wizard *wizard, bool *offered)
 
 void new_print_fencing(const struct wizard *wizard)
 {
-    if (wizard->self_fencing) {
+    if (wizard->has_fence && wizard->shape == NEW_PROXY) {
+        fprintf(
+            wizard->out, "If the active server dies, the standby takes the address by itself.\n");
+    } else if (wizard->has_fence) {
         fprintf(
             wizard->out,
             "Self-fencing is armed: if the active server dies, the standby takes over by itself.\n"

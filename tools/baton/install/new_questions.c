@@ -242,6 +242,46 @@ static bool ask_servers(struct wizard *wizard)
     return ok;
 }
 
+/* ---- The shape --------------------------------------------------------------------------- */
+
+static bool take_shape(struct wizard *wizard, const char *answer)
+{
+    static const char *const names[] = {
+        [NEW_SHARE] = "share", [NEW_DISK] = "disk", [NEW_PROXY] = "proxy"};
+    const struct args *args = wizard->args;
+
+    for (wizard->shape = NEW_SHARE; strcmp(answer, names[wizard->shape]) != 0; wizard->shape++) {
+        if (wizard->shape == NEW_PROXY) {
+            return new_fail(
+                wizard, BATON_INVALID, "%s is not a shape: give share, disk or proxy", answer);
+        }
+    }
+    if (wizard->shape != NEW_DISK && (args->device != NULL || args->directory != NULL)) {
+        return new_fail(wizard, BATON_INVALID, "--device and --directory need the shape disk");
+    }
+    return wizard->shape == NEW_SHARE || args->share == NULL ||
+           strcmp(args->share, NEW_NONE) == 0 ||
+           new_fail(wizard, BATON_INVALID, "--share needs the shape share");
+}
+
+/* An option of one shape answers this question too. */
+static bool ask_shape(struct wizard *wizard)
+{
+    const struct args *args = wizard->args;
+    const char *implied = args->device != NULL ? "disk" : args->share != NULL ? "share" : NULL;
+    struct question shape = {"Which shape?", "--shape", args->shape != NULL ? args->shape : implied,
+                             "share",        "share",   take_shape};
+
+    if (shape.given == NULL && !args->yes && new_can_ask(wizard)) {
+        fprintf(
+            wizard->out, "Baton guards these shapes:\n"
+                         "  share  a service whose data are in a directory that all servers mount\n"
+                         "  disk   a service on a disk that moves with it: a SAN, LVM or DRBD\n"
+                         "  proxy  an address in front of a proxy that runs on all servers\n");
+    }
+    return ask_question(wizard, &shape);
+}
+
 /* ---- The service ------------------------------------------------------------------------- */
 
 /* In <resources>, or in a setting of its policy. */
@@ -420,15 +460,52 @@ static bool take_share(struct wizard *wizard, const char *answer)
     return true;
 }
 
-/* Self-fencing resets machines, so neither Enter nor --yes turns it on. */
+static bool ask_share(struct wizard *wizard)
+{
+    struct question share = {
+        "Which shared directory holds its data?",
+        "--share",
+        wizard->args->share,
+        NULL,
+        NEW_NONE,
+        take_share};
+
+    if (share.given == NULL) {
+        share.suggestion = show_found(wizard, "mount", wizard->n_servers, "Mounted on all servers");
+        share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
+    }
+    return ask_question(wizard, &share);
+}
+
+static bool ask_disk(struct wizard *wizard)
+{
+    struct question device = {
+        "Which device holds its data?", "--device", wizard->args->device, .take = new_take_device};
+    struct question directory = {
+        "On which directory is it mounted?", "--directory", wizard->args->directory,
+        .take = new_take_directory};
+
+    if (device.given == NULL) {
+        device.suggestion = show_found(wizard, "disk", wizard->n_servers, "Disks of all servers");
+    }
+    if (!ask_question(wizard, &device)) {
+        return false;
+    }
+    directory.suggestion = directory.fallback = new_disk_fact(wizard, "target");
+    return ask_question(wizard, &directory);
+}
+
+/* Each of these fences has a price, so neither Enter nor --yes turns it on. */
 static bool ask_fence(struct wizard *wizard)
 {
-    struct question fence = {"Turn self-fencing on (y or n)?",
-                             "--fence",
-                             wizard->args->fence,
-                             "n",
-                             NEW_NONE,
-                             new_take_fence};
+    struct question fence = {
+        wizard->shape == NEW_PROXY ? "Turn the ARP fence on (y or n)?"
+                                   : "Turn self-fencing on (y or n)?",
+        "--fence",
+        wizard->args->fence,
+        "n",
+        NEW_NONE,
+        new_take_fence};
     bool offered = false;
 
     return (fence.given == NULL || new_take_fence(wizard, fence.given)) &&
@@ -456,29 +533,20 @@ bool new_ask_all(struct wizard *wizard)
     struct question address = {
         "Which floating address shall clients use (a free one, or none)?", "--address",
         args->address, .take = new_take_address};
-    struct question share = {"Which shared directory holds its data?",
-                             "--share",
-                             args->share,
-                             NULL,
-                             NEW_NONE,
-                             take_share};
     struct question group = {
         "Name of the group?", "GROUP", args_group(args), name, name, take_group};
 
-    if (!ask_servers(wizard) || !ask_service(wizard)) {
+    if (!ask_servers(wizard) || !ask_shape(wizard) || !ask_service(wizard)) {
         return false;
     }
     if (address.given == NULL) {
         show_found(wizard, "address", 1, "Addresses of the servers");
         address.suggestion = show_found(wizard, "secondary", 1, "May be floating already");
     }
-    if (!ask_question(wizard, &address)) {
+    if (!ask_question(wizard, &address) || (wizard->shape == NEW_SHARE && !ask_share(wizard)) ||
+        (wizard->shape == NEW_DISK && !ask_disk(wizard))) {
         return false;
     }
-    if (share.given == NULL) {
-        share.suggestion = show_found(wizard, "mount", wizard->n_servers, "Mounted on all servers");
-        share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
-    }
     snprintf(name, sizeof name, "%.*s", (int)strcspn(wizard->unit, ".@:\\"), wizard->unit);
-    return ask_question(wizard, &share) && ask_fence(wizard) && ask_question(wizard, &group);
+    return ask_fence(wizard) && ask_question(wizard, &group);
 }

@@ -57,6 +57,17 @@ bool new_look_at_share(struct wizard *wizard, struct new_server *server, const c
     return gather(wizard, server, "use the shared directory", "report_share", path, "");
 }
 
+bool new_look_at_disk(struct wizard *wizard, struct new_server *server)
+{
+    static const char *const kinds[] = {"identity", "drbd",   "volume-group", "system-id",
+                                        "fstype",   "target", "in-use",       "serial"};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        json_object_del(server->facts, kinds[i]);
+    }
+    return gather(wizard, server, "look at the disk", "report_disk", wizard->device, "");
+}
+
 bool new_look_at_fencing(struct wizard *wizard, struct new_server *server, const char *script)
 {
     return gather(wizard, server, "check self-fencing", "report_fencing", wizard->share, script);

@@ -14,13 +14,26 @@ report_listeners() {
     done
 }
 
+list_drbd_resources() { [ ! -e /proc/drbd ] || drbdadm sh-resources; }
+
+# "disk DEVICE" for DRBD devices, logical volumes with a system ID, and file systems that /etc/fstab does not mount.
+report_disks() {
+    for resource in $(list_drbd_resources); do drbdadm sh-dev "$resource"; done | sed 's/^/disk /'
+    lvs --foreign --noheadings -o lv_path -S 'vg_systemid!=""' | sed 's/^ */disk /; s/ *$//'
+    lsblk -rno UUID,FSTYPE,TYPE | while read -r uuid type kind; do
+        case $type:$kind in ext[34]:lvm | xfs:lvm) ;; ext[34]:* | xfs:*)
+            findmnt --fstab --evaluate --source "UUID=$uuid" >/dev/null || echo "disk /dev/disk/by-uuid/$uuid" ;;
+        esac
+    done
+}
+
 # Worth suggesting: what listens, then well-known services with their ports, then own units.
 report_server() {
     command -v systemctl >/dev/null || { echo 'it has no systemd' >&2; exit 1; }
     echo "name $(uname -n | cut -d. -f1)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
     report_listeners
-    for known in redis-server:6379 mariadb:3306 mysql:3306 nginx:80 apache2:80 slapd:389; do
+    for known in redis-server:6379 mariadb:3306 mysql:3306 nginx:80 apache2:80 haproxy:80 slapd:389; do
         unit=${known%:*}.service
         [ "$(systemctl show --value -p LoadState "$unit")" = loaded ] &&
             echo "unit $unit" && echo "usual $unit ${known#*:}"
@@ -31,6 +44,7 @@ report_server() {
     done
     find /etc/systemd/system -maxdepth 1 -type f -name '*[!@].service' -printf 'unit %f\n'
     findmnt -rn -o TARGET -t nfs,nfs4,cifs,smb3,ceph,fuse.glusterfs,gfs2,ocfs2 | sed 's/^/mount /'
+    report_disks 2>/dev/null
     ip -o address show scope global | while read -r _ link _ address rest; do
         echo "address $address $link"
         case $rest in *secondary*) echo "secondary $address" ;; esac
@@ -57,6 +71,30 @@ report_address() {
 report_share() {
     [ -d "$1" ] || { echo "$1 is no directory" >&2; exit 1; }
     ! mountpoint -q "$1" || echo 'mounted yes'
+}
+
+# The identity is the same on all servers if the disk is, or if it is a clone without a serial number. A DRBD
+# secondary can read only the disk below it.
+report_disk() {
+    readable=$1
+    for resource in $(list_drbd_resources); do
+        [ "$(drbdadm sh-dev "$resource")" = "$(readlink -f "$1")" ] || continue
+        printf '%s\n' "drbd $resource" "identity $resource"
+        case $(drbdadm role "$resource") in Primary*) echo 'in-use yes' ;; esac
+        readable=$(drbdadm sh-ll-dev "$resource")
+    done
+    if [ "$readable" != "$1" ]; then
+        :
+    elif volume=$(lvs --foreign --noheadings -o vg_name,lv_uuid,vg_systemid "$1" 2>/dev/null) && [ -n "$volume" ]; then
+        echo "$volume" | awk '{ print "volume-group", $1; print "identity", $2; print "system-id", $3 == "" ? "no" : "yes" }'
+        [ ! -b "$1" ] || echo 'in-use yes'
+    else
+        serial=$(lsblk -nrso WWN,SERIAL "$1" 2>/dev/null | sort -u | xargs)
+        ! uuid=$(blkid -p -u filesystem -o value -s UUID "$1") || echo "identity $uuid $serial"
+        [ -z "$serial" ] || echo "serial $serial"
+    fi
+    blkid -p -u filesystem -o value -s TYPE "$readable" 2>/dev/null | sed 's/^/fstype /'
+    findmnt -rn -o TARGET --source "$1" | sed 's/.*/target &\nin-use yes/'
 }
 
 # report_fencing SHARE SCRIPT. The script is the one that arms the watcher; without a grant it changes nothing.

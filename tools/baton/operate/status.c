@@ -212,7 +212,26 @@ static void print_resource_details(FILE *out, const json_t *node)
     }
 }
 
-/* A row for each resource, a column for each node. */
+static bool are_alike_addresses(const json_t *nodes, size_t first, size_t second)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(nodes, i, node)
+    {
+        const json_t *a = json_array_get(json_object_get(node, "resources"), first);
+        const json_t *b = json_array_get(json_object_get(node, "resources"), second);
+
+        if (strcmp(text_at(a, "kind"), "address") != 0 ||
+            strcmp(text_at(b, "kind"), "address") != 0 ||
+            strcmp(text_at(a, "state"), text_at(b, "state")) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A row for each resource, a column for each node. Many addresses in one state share a row. */
 static void print_resources(FILE *out, const json_t *nodes)
 {
     const json_t *first = json_object_get(json_array_get(nodes, 0), "resources"), *node, *resource;
@@ -230,9 +249,17 @@ static void print_resources(FILE *out, const json_t *nodes)
     json_array_foreach(first, row, resource)
     {
         struct libscols_line *line = scols_table_new_line(table, NULL);
-        char name[128];
+        char name[128], more[32] = "";
+        size_t alike = 0;
 
-        snprintf(name, sizeof name, "  %s", text_at(resource, "name"));
+        while (are_alike_addresses(nodes, row, row + alike + 1)) {
+            alike++;
+        }
+        if (alike >= 4) {
+            snprintf(more, sizeof more, " and %zu more", alike);
+            row += alike;
+        }
+        snprintf(name, sizeof name, "  %s%s", text_at(resource, "name"), more);
         set_cell(line, 0, name, "");
         json_array_foreach(nodes, i, node)
         {

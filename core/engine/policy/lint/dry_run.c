@@ -40,7 +40,7 @@ static uint64_t dry_start(
         .done = done,
         .arg = arg,
     };
-    if (kind == WORLD_SLEEP) {
+    if (kind == WORLD_SLEEP || (kind == WORLD_EXEC && request->u.exec.housekeeping)) {
         return free->id;
     }
     w->dry->commands += !free->connects;

@@ -24,8 +24,10 @@ static void look_at_probe(struct lint *lint, int i)
     struct host_place place = lint_place(lint, lint->policy->probe_place[i]);
     char timeout[32], every[32], fall[32];
 
-    /* A script's time is its own business: it may ask several things, one after the other. */
-    if (!probe->scripted && probe->timeout_ms >= probe->every_ms &&
+    /* A script's time is its own business: it may ask several things, one after the other. The
+     * library allows the administrator's commands a long time on purpose. */
+    if (!probe->scripted && (probe->request.kind != WORLD_EXEC || place.file == 1) &&
+        probe->timeout_ms >= probe->every_ms &&
         !time_units_look_like_ms("timeout", probe->timeout_ms)) {
         lint_report(
             lint, place,

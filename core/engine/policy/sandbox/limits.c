@@ -22,6 +22,7 @@
 #define PATIENCE_MS     10
 #define GLANCE_NS       (8 * 1000000)
 #define HOLD_NS         (10 * 1000000)
+#define HOLD_SAVING_NS  (200 * 1000000)
 #define HOLD_LOADING_NS ((int64_t)1000 * 1000000)
 #define LOADING_GLANCE  256 /* instructions; they are counted one by one then */
 #define LARGE_BLOCK     ((size_t)64 << 10)
@@ -237,7 +238,10 @@ static void look_at_clock(lua_State *L)
     now_ns = world_meter_ns(policy->world);
     limits->slow_ns += now_ns - limits->seen_ns < GLANCE_NS ? now_ns - limits->seen_ns : GLANCE_NS;
     limits->seen_ns = now_ns;
-    if (limits->slow_ns > (policy->loading ? HOLD_LOADING_NS : HOLD_NS) && !limits->broken) {
+    if (limits->slow_ns > (policy->loading ? HOLD_LOADING_NS
+                           : limits->saves ? HOLD_SAVING_NS
+                                           : HOLD_NS) &&
+        !limits->broken) {
         char where[HOST_FILE_MAX + 16];
 
         limits->broken = true;
@@ -306,6 +310,7 @@ void limits_refill(struct policy *policy)
     limits->broken = false;
     limits->slow = false;
     limits->slow_ns = 0;
+    limits->saves = false;
     limits->began_ms = world_now_ms(policy->world);
     limits->entries++;
 }

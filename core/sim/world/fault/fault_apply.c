@@ -1,6 +1,6 @@
 /* What each fault does to the model. */
 #include "base/memory.h"
-#include "internal.h"
+#include "sim/world/internal.h"
 
 #include <stdio.h>
 #include <string.h>

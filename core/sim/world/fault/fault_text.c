@@ -1,5 +1,5 @@
 /* Faults as a scenario writes them, and in words. */
-#include "internal.h"
+#include "sim/world/internal.h"
 
 #include <math.h>
 #include <stdarg.h>

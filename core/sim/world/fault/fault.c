@@ -1,5 +1,5 @@
 /* The one table of faults, and what each does. */
-#include "internal.h"
+#include "sim/world/internal.h"
 
 #include <assert.h>
 #include <stdio.h>

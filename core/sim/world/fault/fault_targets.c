@@ -1,13 +1,14 @@
 /* What a fault may name: the things and effects that the policy declares, and what there is on a
  * node. A name that nobody knows would make a story that never happens. */
 #include "base/names.h"
-#include "internal.h"
+#include "sim/world/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define SERVICE "service:"
 #define ADDRESS "address:"
+#define LINK    "link:"
 
 void sim_declares(struct sim *sim, const char *effect)
 {
@@ -47,6 +48,26 @@ void fault_targets_make_services(struct sim *sim, int node)
             model_thing(sim, node, thing);
         }
     }
+}
+
+bool sim_lacks_requirement(const struct sim *sim, int node)
+{
+    for (int i = 0; i < sim->node[node].n_things; i++) {
+        const struct sim_thing *thing = &sim->node[node].thing[i];
+        bool lacks =
+            !thing->up && !model_moves(sim, thing->name) &&
+            (model_is_service(thing->name) || strncmp(thing->name, LINK, strlen(LINK)) == 0);
+        char start[2 * SIM_NAME_MAX];
+
+        snprintf(start, sizeof start, "%s.start", thing->name);
+        for (int j = 0; lacks && j < sim->inside->n_known; j++) {
+            lacks = strcmp(sim->inside->known[j], start) != 0;
+        }
+        if (lacks && strcmp(thing->name, "service") != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool fault_targets_has(const struct sim_node *node, const char *thing)

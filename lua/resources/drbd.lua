@@ -1,0 +1,188 @@
+--- A DRBD resource on two nodes. Being primary is the resource, and a current copy is a requirement.
+--
+-- A secondary can't tell a dead primary from a cut link, and calls its copy UpToDate in both cases. So DRBD suspends
+-- the writes of a primary that has lost its peer, and its handler fence-peer waits for Baton. Baton first records in
+-- the journal that only this node has a current copy, and then lets it go on. A promotion without a peer waits in the
+-- same way. See baton-drbd(7).
+
+local remote   = require "remote"
+local resource = require "resource"
+
+local drbd = {}
+
+local COMMON  = script_file "drbd/common.sh" .. "\n"
+local REPORT  = script_file "drbd/status.sh"
+
+local START   = COMMON .. script_file "drbd/start.sh" .. "\n" .. REPORT
+local STOP    = COMMON .. script_file "drbd/stop.sh" .. "\n" .. REPORT
+local STATUS  = COMMON .. REPORT
+local COPY    = COMMON .. script_file "drbd/copy.sh"
+local CHECK   = COMMON .. script_file "drbd/check.sh"
+local HANDLER = script_file "drbd/fence_peer.sh"
+
+local VERBS   = { state = 0, install = 1, release = 2, refuse = 3, outdate = 4 }
+
+local TIMEOUT        = 90 -- seconds for a promotion or a demotion
+local EVERY_MAX      = 2  -- seconds between two probes: so long the writes may wait for Baton
+local SETTINGS_EVERY = 30 -- seconds between two checks of the primary's settings
+
+local function send(name, node, verb, waiter)
+    local words, is_question = ("copy:%s.%s"):format(name, verb), verb == "state"
+    return node:exec { timeout = resource.status_timeout, asks = is_question and words or nil,
+        effect = not is_question and words or nil, housekeeping = not is_question or nil,
+        command = remote.shell(COPY, name, HANDLER, remote.variable(VERBS[verb]), remote.variable(waiter or 0)) }
+end
+
+local function parse_state(text)
+    local state = {}
+    for key, value in text:gmatch "(%l+)=(%S+)" do
+        state[key] = value
+    end
+    state.waiter = math.tointeger(tonumber(state.waiter or ""))
+    return state.waiter and state
+end
+
+-- The result has the code 3 if the settings are unsafe. Waits.
+local function check_settings(name, node)
+    return node:exec { command = remote.shell(CHECK, name, ""), timeout = 20, asks = "validation" }
+end
+
+--- The requirement of one DRBD resource.
+---@class Copy
+---@field name string
+---@field list ResourceList
+---@field unsafe table<Node, true>  its settings would let it write alone without waiting for Baton
+---@field checked_at table<Node, number>  when those settings were read; nil while it is secondary
+---@field alone_at number  when the only current copy was last seen without its peer
+---@field has_lagged boolean  the other node has since been seen to know that
+local Copy = {}
+Copy.__index = Copy
+
+function Copy:check_primary(node, state)
+    if state.role ~= "Primary" then
+        self.unsafe[node], self.checked_at[node] = nil, nil
+    elseif now() - (self.checked_at[node] or -math.huge) >= SETTINGS_EVERY then
+        local result = check_settings(self.name, node)
+        if not result.unknown then
+            self.unsafe[node], self.checked_at[node] = result.code == 3 or nil, now()
+        end
+    end
+end
+
+-- Updates the record from what the node has reported after the time `began`. Returns whether its copy may be used.
+function Copy:update_record(node, state, began)
+    local record = self.list:start_record()
+    local only, is_primary = record.only_copy[self.name], state.role == "Primary"
+    local is_mirrored = state.disk == "UpToDate" and state.peer == "UpToDate" and not next(self.unsafe)
+    -- An active node that writes although it is recorded as stale was promoted by a person's force.
+    local is_current = state.disk == "UpToDate"
+        and ((only or node.name) == node.name or is_primary and node.holds and state.suspended == "no")
+    -- A stale node may not have noticed the cut yet, so its word counts only after it has.
+    if is_mirrored and (is_current or self.has_lagged) then
+        record:set_only_copy(self.name, nil)
+        return true
+    elseif is_current and (is_primary or state.waiter ~= 0 and node.holds) then
+        record:set_only_copy(self.name, node.name)
+        self.alone_at, self.has_lagged = now(), false
+    elseif not is_current and began > self.alone_at and (state.peer == "none" or state.disk ~= "UpToDate") then
+        self.has_lagged = true
+    end
+    return is_current
+end
+
+function Copy:act(node, state, is_current)
+    local record = self.list:start_record()
+    local only = record.only_copy[self.name]
+    if state.peer == "none" and (state.waiter ~= 0 or state.suspended:find "fencing") then
+        local is_allowed = is_current and only == node.name and (node.holds or state.role == "Primary")
+        if is_allowed then
+            record:await_durable()
+            log("warning", ("DRBD %s: %s goes on without its peer, whose copy is stale from now on")
+                :format(self.name, node.name))
+        end
+        send(self.name, node, is_allowed and "release" or "refuse", state.waiter)
+    elseif only == group.nodes[3 - node.index].name and state.disk == "UpToDate" and state.role == "Secondary"
+        and state.peer == "none" then
+        send(self.name, node, "outdate") -- Then DRBD itself knows, whatever happens to the journal.
+    end
+end
+
+-- The probe. Waits.
+function Copy:check(node)
+    local began = now()
+    local result = send(self.name, node, "state")
+    local state = result.ok and parse_state(result.out)
+    if not state then
+        return nil, remote.complaint(result)
+    elseif state.handler == "no" then
+        send(self.name, node, "install")
+    end
+    self:check_primary(node, state)
+    local is_current = self:update_record(node, state, began)
+    self:act(node, state, is_current)
+    if state.role == "none" then
+        return false, ("the DRBD resource %s is not up"):format(self.name)
+    elseif state.disk ~= "UpToDate" then
+        return false, ("the copy is %s, not UpToDate"):format(state.disk)
+    elseif not is_current then
+        return false, (next(self.unsafe) and "the copy may be stale: DRBD lets %s write alone; see baton preflight"
+            or "the copy is stale: %s has written without it"):format(self.list:start_record().only_copy[self.name])
+    end
+    return true, state.peer == "none" and "the copy is current; the peer is not connected" or "the copy is current"
+end
+
+local function requirement(list, name)
+    local key = "copy_" .. name:lower():gsub("%W", "_")
+    local copy = setmetatable({ name = name, list = list, unsafe = {}, checked_at = {}, alone_at = list.loaded_at },
+        Copy)
+    return { [list.probes[key] and key .. #list.required or key] = probe.custom { fall = 2, rise = 1,
+        every = math.min(list.settings.every, EVERY_MAX), timeout = 3 * list.settings.look_deadline,
+        run = function(node) return copy:check(node) end } }
+end
+
+local function preflight_check(name)
+    return { name = "drbd-" .. name, title = ("DRBD keeps a stale copy of %s from being promoted"):format(name),
+        advice = ("set it up as in baton-drbd(7), then: drbdadm adjust %s"):format(name),
+        run = function(node)
+            if node.is_controller then
+                return false, "batond runs here: if this node dies, the writes of the other one stay suspended",
+                    "run batond on a third machine"
+            end
+            local result = check_settings(name, node)
+            return remote.answer(result, { [3] = true, [4] = true },
+                { yes = "protocol C, and fencing by Baton", no = result.out:match "[^\n]+" or result.detail })
+        end }
+end
+
+--- Being primary for a DRBD resource, which must be up on both nodes: `drbd.primary { "books" }`. It adds the
+--- requirement copy_NAME. Raises an error unless the group has two nodes and a controller.
+---@param options { [1]: string }  also the options of resource.new
+---@return Resource
+function drbd.primary(options)
+    local name = options[1]
+    if type(name) ~= "string" or not name:find "^%w[%w_.-]*$" then
+        error('drbd needs the name of a DRBD resource, such as "books"', 0)
+    elseif group.peers or #group.nodes ~= 2 then
+        error(("drbd %s: the group must have two nodes and a controller, whose journal says which copy is current; "
+            .. "see baton-drbd(7)"):format(name), 0)
+    end
+    return resource.new({
+        kind = "drbd", name = name, system = "linux", thing = "service:drbd:" .. name, disk = true,
+        status_is_proof = true, start_timeout = TIMEOUT, stop_timeout = TIMEOUT,
+        start = remote.shell(START, name, HANDLER), stop = remote.shell(STOP, name, ""),
+        kill = remote.shell(STOP, name, ""), status = remote.shell(STATUS, name, ""),
+        checks = { preflight_check(name) }, requires = function(list) return requirement(list, name) end,
+    }, options)
+end
+
+--- <drbd name=/>
+---@return Resource
+function drbd.from_xml(element)
+    local options = resource.read_attributes(element, { name = "string!" },
+        { start_timeout = "number", stop_timeout = "number" })
+    options[1] = options.name
+    local ok, made = pcall(drbd.primary, options)
+    return ok and made or error(("%s: %s"):format(element.where, made), 0)
+end
+
+return drbd

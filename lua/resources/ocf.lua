@@ -1,0 +1,211 @@
+--- A resource agent of the Open Cluster Framework, by the OCF Resource Agent API 1.1 and without Pacemaker.
+--
+-- The agent is on the nodes, so its meta-data are read there: see scripts/ocf.
+
+local commands = require "commands"
+local remote   = require "remote"
+local resource = require "resource"
+
+local ocf = {}
+
+local ROOT = "/usr/lib/ocf"
+
+local PROBED_INTERVAL = 30 -- seconds between two monitors of a resource that Baton's own probes watch
+
+local COMMON  = script_file "linux/cgroup.sh" .. "\n" .. script_file "commands/unit.sh" .. "\n"
+    .. script_file "ocf/common.sh" .. "\n"
+local CONTROL = COMMON .. script_file "commands/tag.sh" .. "\n"
+
+local START    = CONTROL .. script_file "systemd/journal.sh" .. "\n" .. script_file "ocf/start.sh"
+local STOP     = CONTROL .. script_file "ocf/stop.sh"
+local KILL     = CONTROL .. script_file "commands/kill.sh" .. "\n" .. script_file "ocf/stop.sh"
+local STATUS   = COMMON .. script_file "ocf/status.sh"
+local VALIDATE = COMMON .. script_file "ocf/validate.sh"
+local PARSER   = script_file "ocf/meta_data.awk"
+local FSTAB    = script_file "ocf/fstab.sh"
+
+-- For `parameter_file`; the format takes the quoted path.
+local READ_FILE = [[while IFS='=' read -r name value || [ -n "$name" ]; do
+    case $name in [!#]*) export "OCF_RESKEY_$name=$value" ;; esac
+done <%s || exit 5]]
+
+local function index_words(lists)
+    local index = {}
+    for value, words in pairs(lists) do
+        for word in words:gmatch "%S+" do
+            index[word] = value
+        end
+    end
+    return index
+end
+
+local REPLICATED = "it chooses the primary of a replicated database through Pacemaker's attributes, and Baton has no "
+    .. "roles. Keep Pacemaker, or use the database's own tool, such as Patroni for PostgreSQL"
+
+-- The agents of resource-agents 4.12 that are known to need Pacemaker. meta_data.awk judges all others.
+local NEEDS_PACEMAKER = index_words {
+    [REPLICATED] = "galera mariadb redis pgsqlms",
+    ["it runs on several nodes at once, with roles that Pacemaker assigns"] =
+        "Stateful conntrackd mpathpersist sg_persist rabbitmq-cluster rabbitmq-server-ha",
+    ["it only reports to Pacemaker. To keep the group off a node, use <require>"] = "ClusterMon NodeUtilization "
+        .. "SysInfo azure-events azure-events-az ethmonitor lxd-info machine-info openstack-info ovsmonitor pingd "
+        .. "storage-mon",
+    ["it reads Pacemaker's attributes of the node. Use <commands> with the program openstack"] =
+        "openstack-cinder-volume openstack-floating-ip openstack-virtual-ip",
+    ["it is promoted by Pacemaker. Use <drbd>; see baton-drbd(7)"] = "drbd",
+}
+
+-- These name Pacemaker's programs or roles, but need them only for replication.
+local WORKS_ALONE = index_words { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
+
+local DISKS = index_words { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi mdraid "
+    .. "scsi2reservation sfex vdo-vol" }
+
+local function find_need_for_pacemaker(provider, name, parameters)
+    local is_replicated = name == "pgsql" and (parameters.rep_mode or "none") ~= "none"
+        or name == "mysql" and parameters.replication_user
+    local is_known = provider == "heartbeat" or provider == "linbit"
+    return is_known and (is_replicated and REPLICATED or NEEDS_PACEMAKER[name])
+        or provider == "pacemaker" and name ~= "Dummy" and "it is a part of Pacemaker"
+end
+
+local function encode_environment(options, provider, agent)
+    local variables = { OCF_ROOT = ROOT, OCF_RA_VERSION_MAJOR = 1, OCF_RA_VERSION_MINOR = 1,
+        OCF_RESOURCE_INSTANCE = options.name, OCF_RESOURCE_PROVIDER = provider, OCF_RESOURCE_TYPE = agent,
+        OCF_EXIT_REASON_PREFIX = "ocf-exit-reason:", BATON_WITHOUT_PACEMAKER = WORKS_ALONE[agent],
+        PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" }
+    for name, value in pairs(options.parameters or {}) do
+        if not tostring(name):find "^[%w_]+$" then
+            error(("ocf %s: %q is not the name of a parameter"):format(options.name, name), 0)
+        end
+        variables["OCF_RESKEY_" .. name] = value
+    end
+    local lines = {}
+    for name, value in pairs(variables) do
+        lines[#lines + 1] = ("export %s=%s"):format(name, commands.quote(tostring(value)))
+    end
+    lines[#lines + 1] = options.parameter_file and READ_FILE:format(commands.quote(options.parameter_file))
+    return to_base64(table.concat(lines, "\n"))
+end
+
+-- FNV-1a. After an edit, the old and the new parameters must not share their results on a node.
+local function hash(text)
+    local value = 0x811c9dc5
+    for i = 1, #text do
+        value = (value ~ text:byte(i)) * 0x1000193 & 0xffffffff
+    end
+    return ("%08x"):format(value)
+end
+
+-- Preflight -----------------------------------------------------------------------------------------------------
+
+local function mentions(text, word)
+    return word ~= nil and text:find(word, 1, true) ~= nil
+end
+
+-- Could the agent's complaint in `output` come from the absence of the earlier resource?
+local function may_depend_on(earlier, r, parameters, output)
+    if mentions(output, earlier.directory) then
+        return true
+    elseif output:find "couldn't find command" or output:find "binary not" or output:find "program not found" then
+        return false
+    elseif earlier.address then
+        return mentions(output, earlier.name) or output:find "address" ~= nil
+    end
+    for _, value in pairs(parameters) do
+        if mentions(tostring(value), earlier.directory) then
+            return true
+        end
+    end
+    return earlier.disk and r.disk or earlier.kind == "commands"
+end
+
+local function validation(r, list, command, parameters)
+    return { name = "ocf-" .. r.name, title = ("the agent of %s accepts its parameters"):format(r.name), timeout = 120,
+        run = function(node)
+            local result = node:exec { command = command, timeout = 100, asks = "validation" }
+            local reason = result.out:match "^[^\n]*"
+            if result.ok then
+                return true, "validate-all has passed"
+            elseif result.code == 3 then
+                return false, reason, ("correct the resource %s, or the agent on %s"):format(r.name, node.name)
+            elseif result.code ~= 4 then
+                return remote.unanswered(result)
+            end
+            for _, earlier in ipairs(list) do
+                if earlier == r then
+                    break
+                elseif may_depend_on(earlier, r, parameters, result.out)
+                    and resource.status(earlier, node) ~= "running" then
+                    return true, ("checked only as far as possible without %s: %s"):format(earlier.name, reason)
+                end
+            end
+            return false, reason, ("correct that on %s, or the parameters of %s"):format(node.name, r.name)
+        end }
+end
+
+local function fstab_check(r)
+    return { name = "fstab-" .. r.name, title = r.directory .. " is not mounted at boot",
+        advice = "add noauto to its line in /etc/fstab, or remove that line",
+        run = function(node)
+            return remote.answer(node:exec { command = remote.shell(FSTAB, r.directory), timeout = 20 }, { [3] = true },
+                { yes = "not by /etc/fstab", no = "/etc/fstab mounts it" })
+        end }
+end
+
+-- The kind ------------------------------------------------------------------------------------------------------
+
+---@class OcfOptions
+---@field name string
+---@field agent string  "Filesystem", or with its provider: "heartbeat:Filesystem", "ocf:heartbeat:Filesystem"
+---@field parameters? table<string, string|number|boolean>
+---@field parameter_file? string  a file on the nodes with more parameters, such as passwords: a NAME=VALUE on each line
+---@field interval? number  seconds between two monitors while all is well; if missing, 30 for a resource with a
+---  port or a probe, and else that of the meta-data
+
+--- A resource that an OCF agent starts, stops and monitors. Raises an error for an agent that is known to need
+--- Pacemaker. A wrong parameter shows on the nodes: preflight fails, and the resource is not started.
+---@param options OcfOptions  also the options of resource.new
+---@return Resource
+function ocf.agent(options)
+    local name, parameters = options.name, options.parameters or {}
+    if type(name) ~= "string" or type(options.agent) ~= "string" then
+        error('ocf.agent needs a name and an agent: ocf.agent { name = "data", agent = "Filesystem" }', 2)
+    end
+    local provider, agent = options.agent:gsub("^ocf:+", ""):gsub("^[^:]*$", "heartbeat:%0")
+        :match "^(%w[%w_.-]*):(%w[%w_.-]*)$"
+    if not agent then
+        error(('ocf %s: %q is not an agent, such as "Filesystem" or "PROVIDER:NAME"'):format(name, options.agent), 0)
+    end
+    local reason = find_need_for_pacemaker(provider, agent, parameters)
+    if reason then
+        error(("ocf %s: the agent %s needs Pacemaker: %s"):format(name, agent, reason), 0)
+    end
+    local path = ("%s/resource.d/%s/%s"):format(ROOT, provider, agent)
+    local environment = encode_environment(options, provider, agent)
+    local is_probed = options.port or options.probe or options.probes or options.check
+    local interval = math.ceil(options.interval or is_probed and PROBED_INTERVAL or 0)
+    local function command(script)
+        return remote.shell(script, commands.unit_name(name), environment, path, PARSER, interval, hash(environment))
+    end
+    return resource.new({
+        kind = "ocf", name = name, system = "linux", disk = DISKS[agent], tripwire = true,
+        directory = agent == "Filesystem" and parameters.directory and parameters.directory:gsub("(.)/+$", "%1") or nil,
+        start = command(START), stop = command(STOP), kill = command(KILL), status = command(STATUS),
+        checks = function(r, list)
+            return { validation(r, list, command(VALIDATE), parameters), r.directory and fstab_check(r) }
+        end,
+    }, options)
+end
+
+--- <ocf name= agent= interval= parameter-file=> with a <set name= value=/> for each parameter
+---@return Resource
+function ocf.from_xml(element)
+    local options = resource.read_attributes(element,
+        { name = "string!", agent = "string!", interval = "number", parameter_file = "string" })
+    options.parameters = element.settings
+    local ok, made = pcall(ocf.agent, options)
+    return ok and made or error(("%s: %s"):format(element.where, made), 0)
+end
+
+return ocf

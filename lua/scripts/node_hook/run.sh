@@ -1,0 +1,27 @@
+# shellcheck shell=sh
+# Runs the line $3 when this node gains the group $1, and the line $4 when it loses it; each once. The last digit of $2
+# is 1 for a gain, 2 for a loss and 0 for neither. The other arguments are variables for the line.
+# The line runs in the background, for at most a minute. This script waits a second for it, and exits with 3 if the
+# line that ran last has failed.
+state=${BATON_RUNTIME:-/run}/baton-hook-$1 event='' role=''
+[ -d "$state" ] || mkdir -m 700 "$state" || exit 1
+read -r role 2>/dev/null <"$state/role"
+case $2:$role in
+*1:gain) ;;
+*1:*) event=gain line=$3 ;;
+*2:gain) event=loss line=$4 ;;
+esac
+shift 4
+if [ -n "$event" ]; then
+    echo $event >"$state/role" && : >"$state/$event" || exit 1
+    (
+        flock 9
+        env "$@" BATON_EVENT=$event timeout -s KILL 60 sh -c "$line" >"$state/output" 2>&1 9>&-
+        echo "$? $(tail -n 1 "$state/output")" >"$state/$event"
+    ) 9>>"$state/lock" </dev/null >/dev/null 2>&1 &
+    role=$event tries=0
+    until [ -s "$state/$role" ] || [ $((tries += 1)) -gt 50 ]; do sleep 0.02; done
+fi
+[ -n "$role" ] && read -r code words <"$state/$role" && [ "$code" != 0 ] || exit 0
+printf '%s\n' "on_$role has exited with $code${words:+: $words}" >&2
+exit 3

@@ -1,0 +1,169 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2034,SC2154  # follows commands/unit.sh, and another script follows
+# Runs the actions of the OCF agent $3, one at a time. $2 is its environment, as shell code in base64: many agents
+# look for their daemon with `pkill -f`, and would hit any process that has their parameters among its arguments.
+# $4 is the awk program meta_data.awk. $5 is the interval of the monitor, or 0. $6 is a hash of $2.
+#
+# The files in $state last until the next boot:
+#   lock, action   the lock is held while the action runs
+#   meta           the output of meta_data.awk
+#   result         the last monitor: "CODE BEGAN ENDED PID…" with uptimes, and a line with the reason
+#   mark           "started": it was started or seen running. "idle": it was not, and a stop has run. Otherwise empty
+environment=$2 agent=$3 parser=$4 configured_interval=$5 state=/run/baton-ocf/$1.${6:?}
+MONITOR_STOPPED_EVERY=60 # seconds
+
+read_clock() { IFS=. read -r now _ </proc/uptime; }
+
+open_state() {
+    [ -d "$state" ] || { (umask 077 && mkdir -p "$state") && mkdir -p /run/resource-agents; } 2>/dev/null
+    [ -w "$state" ] && exec 9>>"$state/lock"
+}
+
+# Sets $mark, $problem, and the times in seconds.
+read_state() {
+    mark='' problem='' start_timeout=0 stop_timeout=0 monitor_timeout=0 interval=0 validate_timeout=0
+    {
+        read -r mark <"$state/mark"
+        { read -r start_timeout stop_timeout monitor_timeout interval validate_timeout && read -r problem; } <"$state/meta"
+    } 2>/dev/null
+    monitor_timeout=$((monitor_timeout ? monitor_timeout : 20))
+    interval=$((configured_interval ? configured_interval : interval ? interval : 10))
+}
+
+# Sets $seconds to the time that a start or stop has. Agents time their own escalation by it.
+read_time_left() { seconds=$((${BATON_SECONDS:-60} > 3 ? ${BATON_SECONDS:-60} - 2 : 1)); }
+
+# format_line ACTION SECONDS INTERVAL [PREFIX]: sets $line to the shell code that runs that action.
+format_line() {
+    line="eval \"\$(echo $environment | base64 -d)\""
+    [ "$1" != meta-data ] || line="export OCF_ROOT=${agent%/resource.d/*}" # Some agents would check their parameters.
+    line="cd /; umask 022; $line; export OCF_RESKEY_CRM_meta_name=$1"
+    line="$line OCF_RESKEY_CRM_meta_timeout=${2}000 OCF_RESKEY_CRM_meta_interval=$(($3 * 1000)); exec ${4:-} $agent $1"
+}
+
+# run_action ACTION SECONDS INTERVAL [PREFIX]: sets $code, and leaves the output in a file.
+# batond's own unit hides devices and mounts, so a local node runs the action in a transient unit.
+run_action() {
+    limit="timeout -s KILL $2" action_unit=${unit%.service}:$1-$$.service code=1
+    [ "$1" != stop ] || limit="timeout -s KILL $(($2 + 2))" action_unit=$stop_unit
+    format_line "$1" "$2" "$3" "$limit ${4:-}"
+    line="($line) </dev/null >$state/output 2>&1 & echo \$! >$state/pid; wait \$!; echo \$? >$state/code"
+    : >"$state/code"
+    # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
+    if ! $systemd || [ /proc/self/ns/mnt -ef /proc/1/ns/mnt ]; then
+        (eval "$line") 2>/dev/null
+    else
+        run_in_unit "$action_unit" --collect
+    fi 9>&-
+    read -r code <"$state/code" || code=1
+    case $code in 126 | 127) code=5 ;; esac
+}
+
+# Sets $reason to what the last action has said about its failure.
+read_reason() {
+    reason='' last=''
+    while read -r text || [ -n "$text" ]; do
+        case $text in ocf-exit-reason:*) reason=${reason:-${text#*:}} ;; ?*) last=${text#*[0-9][0-9]:[0-9][0-9]:[0-9][0-9] } ;; esac
+    done <"$state/output"
+    reason=${reason:-$last}
+    [ "$code" != 137 ] || reason="it has not ended in time${reason:+; $reason}"
+}
+
+# Reads the agent's meta-data and checks the parameters, unless that has succeeded before.
+read_meta_data() {
+    read_state
+    # shellcheck disable=SC3013  # dash, bash and BusyBox have -nt
+    [ -n "$problem" ] || [ ! -s "$state/meta" ] || [ "$agent" -nt "$state/meta" ] || return 0
+    run_action meta-data 20 0
+    read_reason
+    meta=$(exec 2>&1; eval "$(echo "$environment" | base64 -d)"; AGENT=$agent REASON=$reason awk "$parser" "$state/output") ||
+        meta="0 0 0 0 0
+its parameters can't be read: $meta"
+    printf '%s\n' "$meta" >"$state/meta.new"
+    mv -f "$state/meta.new" "$state/meta"
+    read_state
+}
+
+# Sets $watched to the processes of the resource's unit that have no parent in it.
+find_daemons() {
+    watched=''
+    unit_has_processes "$unit" || return 0
+    while read -r pid && [ ${#watched} -lt 64 ]; do
+        read -r stat <"/proc/$pid/stat" && case ${stat##*) } in ?' 1 '*) watched="$watched $pid" ;; esac
+    done <"$cgroup/cgroup.procs"
+} 2>/dev/null
+
+save_result() {
+    read_clock
+    find_daemons
+    printf '%s\n' "$code ${began:-$now} $now$watched" "$reason" >"$state/result.new" && mv -f "$state/result.new" "$state/result"
+}
+
+set_mark() { mark=$1 && echo "$mark" >"$state/mark"; }
+
+# run_monitor [probe [PREFIX]]. The interval 0 tells the agent that the resource need not run here, and its files may be absent.
+run_monitor() {
+    if [ "$mark:${1:-}" = started: ]; then every=$interval; else every=0; fi
+    read_clock
+    began=$now
+    run_action monitor "$monitor_timeout" "$every" "${2:-}"
+    read_reason
+    case $code:$mark in
+    0:* | 8:* | 19[01]:*) code=0 && set_mark started ;;
+    7:idle) set_mark '' ;;
+    esac
+}
+
+# lock_agent ACTION: waits for the action that is running. A start or a stop kills a check that hangs.
+lock_agent() {
+    open_state || { echo "can't write $state: OCF agents need root" >&2 && exit 1; }
+    until flock -w 1 9; do
+        [ $? = 1 ] || exit 1
+        read -r action <"$state/action"
+        case $1:$action in st*:monitor | st*:validate-all) read -r pid <"$state/pid" && kill -KILL "-$pid" ;; esac 2>/dev/null
+    done
+    echo "$1" >"$state/action"
+    [ "$1" = validate-all ] || : >"$state/result"
+    read_meta_data
+}
+
+is_starting() { [ -h "/run/systemd/units/invocation:$unit" ] && $systemd && [ "$(systemctl is-active -- "$unit")" = activating ]; }
+
+# Sets $code, $reason, $began, $watched, and $left_seconds until the next monitor is due. Fails if there is no result.
+read_result() {
+    { read -r code began ended watched && read -r reason; } 2>/dev/null <"$state/result" || return
+    read_clock
+    case $code:$mark in 0:*) left_seconds=$interval ;; *:started) left_seconds=0 ;; *) left_seconds=$MONITOR_STOPPED_EVERY ;; esac
+    left_seconds=$((ended + left_seconds - now))
+    for pid in $watched; do [ -e "/proc/$pid" ] || left_seconds=0; done
+}
+
+# Prints the status line for the result.
+print_result() {
+    flags=" start_timeout=$start_timeout stop_timeout=$stop_timeout age=$((now - began))"
+    detail="monitor exits with $code${reason:+: $reason}"
+    if [ "$left_seconds" -gt 0 ]; then
+        for pid in ${watched:-1}; do flags="$flags watch=$pid"; done
+        flags="$flags expires=$left_seconds"
+    fi
+    if [ "$code" = 0 ]; then
+        word=running detail='monitor says so'
+    elif [ "$code" = 137 ] && [ "$mark" = started ]; then
+        word='failed timed_out'
+    elif unit_has_processes "$unit"; then
+        word=failed
+        [ "$code" != 7 ] || word='failed crashed' detail="monitor says that it does not run, but $left"
+    elif [ "$mark" = started ]; then
+        word=failed
+        [ "$code" != 7 ] || word='stopped crashed' detail='monitor says that it does not run any more'
+    elif [ -n "$problem" ]; then
+        word='stopped unready' detail=$problem
+    else
+        case $code:$mark in
+        7:*) word=stopped detail='monitor says so' ;;
+        5:* | *:idle) word='stopped unstarted' ;;
+        *) word='failed unstarted' ;;
+        esac
+    fi
+    printf '%s\n' "$word$flags: $detail"
+}

@@ -1,0 +1,75 @@
+# Reads the meta-data of the OCF agent $AGENT. $REASON is the last line of that output. Prints the seconds for
+# start, stop, monitor, the monitor's interval and validate-all; 0 if there are none. A second line says what is wrong
+# with the agent or with the parameters in the environment.
+function attribute(name,    value) {
+    if (!match($0, "[ \t\n]" name "[ \t\n]*=[ \t\n]*[\"\047]")) return ""
+    value = substr($0, RSTART + RLENGTH)
+    return substr(value, 1, index(value, substr($0, RSTART + RLENGTH - 1, 1)) - 1)
+}
+function seconds(text) {
+    return int(0.999 + text * (text ~ /ms/ ? 0.001 : text ~ /m/ ? 60 : text ~ /h/ ? 3600 : text ~ /d/ ? 86400 : 1))
+}
+function distance(a, b,    i, j, cost, best) {
+    for (i = 0; i <= length(a); i++) for (j = 0; j <= length(b); j++) {
+        best = i && j ? cost[i - 1, j - 1] + (substr(a, i, 1) != substr(b, j, 1)) : i + j
+        if (i && cost[i - 1, j] < best) best = cost[i - 1, j] + 1
+        if (j && cost[i, j - 1] < best) best = cost[i, j - 1] + 1
+        if (i > 1 && j > 1 && substr(a, i - 1, 2) == substr(b, j, 1) substr(b, j - 1, 1) && cost[i - 2, j - 2] < best)
+            best = cost[i - 2, j - 2] + 1
+        cost[i, j] = best
+    }
+    return best
+}
+function suggest(typed, choices, otherwise,    choice, least, off, meant) {
+    least = length(typed) > 5 ? 3 : 2
+    for (choice in choices) {
+        off = distance(tolower(typed), tolower(choice))
+        if (off > 1 && length(typed) > 2 && index(choice, typed)) off = 1.5
+        if (off < least) { least = off; meant = choice }
+    }
+    return meant == "" ? otherwise : "; did you mean " meant "?"
+}
+function find_missing_agent(    list, file, files, count) {
+    if (system("test -x " agent) == 0) return "its action meta-data has failed: " ENVIRON["REASON"]
+    list = "ls " substr(agent, 1, length(agent) - length(type)) " 2>/dev/null"
+    RS = "\n"
+    while ((list | getline file) > 0) { files[file]; count++ }
+    return "there is no agent " agent (count ? suggest(type, files) : ": install resource-agents, or its own package")
+}
+function find_pacemaker(    text) {
+    if (ENVIRON["BATON_WITHOUT_PACEMAKER"]) return ""
+    if ("promote" in timeout) return type " needs Pacemaker: it has the roles promoted and unpromoted"
+    RS = "\n"
+    while ((getline text < agent) > 0) if (text !~ /^[ \t]*#/ &&
+        match(" " text, /[^a-z_](crm_(attribute|master|mon|node|resource)|attrd_updater|cibadmin)[ "\047]/))
+        return type " needs Pacemaker: it runs " substr(text, RSTART, RLENGTH - 2)
+}
+function find_wrong_parameter(    name, value) {
+    for (name in ENVIRON) if (sub(/^OCF_RESKEY_/, "", name)) {
+        value = ENVIRON["OCF_RESKEY_" name]
+        if (!(name in required) && name !~ /^(OCF_CHECK_LEVEL$|trace_|CRM_meta_)/)
+            return type " has no parameter " name suggest(name, required, "; it has: " substr(names, 3))
+        if (name in options && !index(options[name] ",", " " value ","))
+            return "the parameter " name " of " type " must be one of: " substr(options[name], 3)
+    }
+    for (name in required) if (required[name] && !(("OCF_RESKEY_" name) in ENVIRON))
+        return type " needs the parameter " name
+}
+BEGIN { RS = "<"; agent = type = ENVIRON["AGENT"]; sub(/.*\//, "", type) }
+/^!--/ { in_comment = 1 }
+in_comment { in_comment = !/-->/; next }
+/^resource-agent[ \t\n]/ { is_valid = 1 }
+/^parameter[ \t\n]/ { name = attribute("name"); required[name] = attribute("required") == 1; names = names ", " name }
+/^content[ \t\n]/ && attribute("default") != "" { required[name] = 0 }
+/^option[ \t\n]/ { options[name] = options[name] ", " attribute("value") }
+/^action[ \t\n]/ && !(attribute("name") in timeout) && attribute("role") !~ /^(Master|Promoted)/ {
+    action = attribute("name")
+    timeout[action] = seconds(attribute("timeout"))
+    if (action == "monitor") interval = seconds(attribute("interval"))
+}
+END {
+    problem = is_valid ? find_pacemaker() : find_missing_agent()
+    print timeout["start"] + 0, timeout["stop"] + 0, timeout["monitor"] + 0, interval + 0,
+        ("validate-all" in timeout) ? timeout["validate-all"] + 1 : 0
+    print problem != "" ? problem : find_wrong_parameter()
+}

@@ -1,0 +1,43 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2034,SC2154  # follows common.sh, commands/tag.sh and systemd/journal.sh
+# Runs the agent's start in a transient unit. By the OCF API it ends with 0 only when the resource runs.
+start_in_unit() {
+    line="($line); echo \$? >$state/start-code"
+    : >"$state/start-code"
+    set -- "$unit" --property=RemainAfterExit=yes --description="$agent, started by Baton"
+    # A unit whose processes were killed stays loaded.
+    reason=$(run_in_unit "$@" 2>&1 9>&-) ||
+        case $reason in *already*) systemctl reset-failed -- "$unit" && reason=$(run_in_unit "$@" 2>&1 9>&-) ;; esac
+    read -r code <"$state/start-code" || { code=1 && return; }
+    [ "$code" = 0 ] || reason=$(print_journal "$unit" | sed 's/.*ocf-exit-reason:\([^|]*[^| ]\).*/\1/')
+}
+
+lock_agent start
+[ -z "$problem" ] || { printf '%s\n' "$problem" >&2 && exit 1; }
+previous_mark=$mark code=7
+if $systemd && [ -h "/run/systemd/units/invocation:$unit" ]; then
+    while is_starting; do sleep 0.2; done
+    ! unit_has_processes "$unit" || run_monitor
+    [ "$code" = 0 ] || systemctl stop -- "$unit"
+fi
+if [ "$code" != 0 ]; then
+    set_mark started
+    read_time_left
+    format_line start "$seconds" 0
+    if $systemd; then
+        start_in_unit
+    else
+        find_tag "$agent"
+        (set_tag; run_directly) 2>"$state/output" 9>&-
+        code=$?
+        read_reason
+    fi
+fi
+if [ "$code" != 0 ]; then
+    # With these codes the agent has refused its parameters, or lacks a program.
+    case $code in 2 | 5 | 6) set_mark "$previous_mark" ;; esac
+    printf '%s\n' "start exits with $code${reason:+: $reason}" >&2
+    exit 1
+fi
+save_result
+read_result && print_result

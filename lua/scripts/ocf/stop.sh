@@ -1,0 +1,30 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # follows common.sh and commands/tag.sh
+# Runs the agent's stop, ends the processes that it has left, and runs the monitor. If the resource was neither started
+# nor seen here, the stop may fail for lack of its files or programs.
+! unit_has_processes "$stop_unit" || systemctl stop -- "$stop_unit"
+if [ ! -s "$state/result" ] && is_starting; then systemctl stop -- "$unit"; fi
+lock_agent stop
+read_time_left
+run_action stop "$seconds" 0
+read_reason
+stop_code=$code failure="stop exits with $code${reason:+: $reason}"
+if [ "$stop_code" != 0 ] && [ "$mark" = started ]; then
+    printf '%s\n' "$failure" >&2
+    exit 1
+fi
+if ! $systemd; then
+    find_tag "$agent"
+    ! signal_tagged TERM || while signal_tagged CONT; do sleep 0.05; done
+elif [ -h "/run/systemd/units/invocation:$unit" ]; then
+    systemctl stop -- "$unit" 9>&-
+fi
+run_monitor probe
+case $mark:$stop_code:$code in
+*:7) set_mark '' ;;
+started:*) ;;
+*:[0256]:* | *:5) set_mark idle ;;
+esac
+save_result
+[ "$stop_code" = 0 ] || [ "$code" = 7 ] || [ "$mark" = idle ] || { printf '%s\n' "$failure" >&2 && exit 1; }
+read_result && print_result

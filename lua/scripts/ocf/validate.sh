@@ -1,0 +1,14 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # follows common.sh
+# For preflight. Exits with 3 if the meta-data refuse the resource. Exits with 4 if validate-all does, and then prints
+# its reason and its output. OCF_CHECK_LEVEL=10 asks for the checks of this host too (OCF 1.1, "Check Levels").
+command -v flock >/dev/null || { echo 'flock (util-linux) is not installed' >&2 && exit 1; }
+lock_agent validate-all
+[ -z "$problem" ] || { printf '%s\n' "$problem" && exit 3; }
+[ "$validate_timeout" != 0 ] || exit 0
+run_action validate-all $((validate_timeout > 60 ? validate_timeout : 60)) 0 'nice env OCF_CHECK_LEVEL=10'
+case $code in 0 | 3) exit 0 ;; esac
+read_reason
+printf '%s\n' "validate-all exits with $code${reason:+: $reason}"
+head -c 4000 "$state/output"
+exit 4

@@ -1,0 +1,59 @@
+#!/bin/bash
+# `baton new` for a service on a disk, and for an address in front of a service that runs on both servers.
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" expect fuser /usr/lib/ocf/resource.d/heartbeat/Filesystem
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_load manual
+LAB_GROUP=records
+lab_load services/records
+SERVICE_STANDBY=hot
+service_writers() { :; } # With the proxy both run.
+lab_machines
+lab_each service_install && lab_start_client && lab_install_baton server03 && mkdir "$LAB_DIR/files" &&
+    lab_make_loop_disk "$LAB_DIR/files" && lab_each lab_add_loop_disk /dev/disk0 &&
+    lab_write server03 /root/.ssh/id_ed25519 600 <"$LAB_DIR/controller/id" || lab_broken "can't install the servers"
+: >"$LAB_DIR/server03/runs-batond"
+key_of() { ssh-keygen -lf "$LAB_DIR/$1/ssh_host_ed25519_key.pub" | cut -d' ' -f2; }
+flags=(--servers "$(lab_address server01),$(lab_address server02)" --user root --unit records --port 7000
+    --host-keys "$(key_of server01),$(key_of server02)" --address "$LAB_FLOATING")
+new() { lab_baton new "${flags[@]}" "$@" </dev/null; }
+refuses() { ! new "${@:2}" --yes >"$LAB_DIR/said" 2>&1 && grep -F -- "$1" "$LAB_DIR/said" || { cat "$LAB_DIR/said" && false; }; }
+runs() { lab_on "$1" systemctl is-active records; }
+is_mounted() { lab_on "$1" findmnt /srv/data; }
+disk=(--device /dev/disk0 --directory /srv/data)
+
+check "an unknown shape" refuses "give share, disk or proxy" --shape tape
+check "a proxy without an address" refuses "needs a floating address" --shape proxy --address none
+check "a device that is not there" refuses "server01 has no device /dev/none" --device /dev/none
+service_start server01
+check "a service that runs without its disk" refuses "move its data to that disk" "${disk[@]}" --take-over
+lab_on server01 systemctl stop records
+
+lab_on server02 mount --mkdir /dev/disk0 /srv/data
+check "another directory than the disk has" refuses "is mounted on /srv/data on server02" --device /dev/disk0 --directory /mnt
+require "a service on a disk" new --device /dev/disk0 --take-over --yes
+check "... starts where the disk is mounted" wait_for 30 lab_is_active server02
+check "... and moves" lab_baton failback --wait
+check "... with its disk" is_mounted server01
+check "... which leaves the other server" not is_mounted server02
+
+lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
+lab_each lab_on rm -rf /var/lib/baton-marks
+talk() { # QUESTION ANSWER…
+    FLAGS=${flags[*]} expect -f - -- "$@" <<'END'
+set timeout 100
+spawn $env(LAB_DIR)/lab on server03 baton new {*}$env(FLAGS)
+foreach {question answer} $argv {
+    expect -exact $question { send -- "$answer\r" } default { puts "not asked: $question"; exit 99 }
+}
+expect eof {} timeout { exit 98 }
+exit [lindex [wait] 3]
+END
+}
+require "an address in front of a proxy" talk "Which shape" proxy "ARP fence on" y "[records]" "" "take it over" y "Go ahead" y
+check "... which is started on both servers" runs server02
+check "... and at boot" lab_on server02 systemctl is-enabled records
+lab_power_off server01
+check "... leaves a dead server by itself" wait_for 60 lab_is_active server02

@@ -1,0 +1,81 @@
+#!/bin/bash
+# Debian's agents Filesystem, IPaddr2 and nginx in containers, with a key that may run only Baton's own commands. Then
+# the same agents under a batond on the node, whose unit has mounts of its own.
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" /usr/lib/ocf/resource.d/heartbeat/nginx nginx fuser curl
+# shellcheck source=tests/lab/lab
+. "$(dirname "$0")/../../lab/lab"
+lab_enter systemd "$@"
+lab_up records
+mkdir "$LAB_DIR/files" && cat >"$LAB_DIR/files/nginx.conf" <<'END'
+pid /run/nginx.pid;
+error_log /var/log/nginx/error.log;
+events {}
+http { access_log /srv/data/access.log; server { listen 80; return 200 "$hostname\n"; } }
+END
+lab_make_loop_disk "$LAB_DIR/files" && lab_each lab_add_loop_disk /dev/disk0 && lab_each lab_on mkdir /var/log/nginx || exit 2
+
+# The agent nginx ends all processes that have its program and its configuration among their arguments.
+resources="<resources>
+  <ocf name='data' agent='Filesystem'>
+    <set name='device' value='/dev/disk0'/><set name='directory' value='/srv/data'/><set name='fstype' value='ext4'/>
+  </ocf>
+  <ocf name='vip' agent='ocf:heartbeat:IPaddr2'><set name='ip' value='$LAB_FLOATING'/></ocf>
+  <unit name='records'/>
+  <ocf name='web' agent='nginx' port='80'>
+    <set name='httpd' value='/usr/sbin/nginx'/><set name='configfile' value='/srv/data/nginx.conf'/>
+  </ocf>
+</resources>"
+lab_configure_elements settle=1 failback=false fence=hook "on_gain=touch /run/gained" <<<"$resources"
+is_mounted() { lab_on "$1" findmnt /srv/data; }
+answers() { [ "$(lab_on client curl --silent --max-time 1 "http://$LAB_FLOATING/")" = "$1" ]; }
+runs_on() { wait_for 60 lab_all_well "$1" && answers "$1" && is_mounted "$1" && ! is_mounted "$2"; }
+# shellcheck disable=SC2016  # for the server's shell
+kill_master() { lab_on "$1" sh -c 'kill -KILL $(cat /run/nginx.pid)'; }
+
+check "preflight passes" lab_preflight_passes
+lab_write server02 /etc/fstab <<<'/dev/disk0 /srv/data ext4 nofail'
+check "... but not with the disk in fstab" not lab_preflight_passes
+lab_on server02 rm /etc/fstab
+
+require "the key is restricted" lab_baton restrict "$LAB_DIR/baton-node" --config "$LAB_DIR/controller/baton.xml"
+restrict() { # SERVER
+    lab_write "$1" /usr/local/sbin/baton-node 755 <"$LAB_DIR/baton-node" &&
+        lab_on "$1" sh -c "sed -i 's,^,command=\"/usr/local/sbin/baton-node\" ,' ~admin/.ssh/authorized_keys"
+}
+lab_each restrict
+require "batond starts" lab_start_batond
+require "all starts on server01" runs_on server01 server02
+require "a planned move" lab_baton failover --wait
+require "... moves all" runs_on server02 server01
+check "... and runs the hook" wait_for 10 lab_on server02 test -e /run/gained
+
+kill_master server02
+check "workers without their master are a failure" wait_for 30 lab_log_has 'restart in place done'
+require "... which is repaired" runs_on server02 server01
+check "... without a stop of the disk" not lab_log_has 'stop data on server02'
+lab_on server02 sh -c 'umount --lazy /srv/data'
+check "a file system that is gone is noticed" wait_for 60 lab_log_has 'stop data on server02'
+require "... and the group moves" runs_on server01 server02
+
+lab_reboot server01
+require "a reboot hands over without a fence" runs_on server02 server01
+check "... indeed" not lab_log_has 'hook fence on server01: ok'
+check "no command was refused" not lab_on server02 journalctl --quiet --grep refused --identifier baton-node
+lab_stop_batond
+
+lab_install_baton server02 || lab_broken "can't install Baton"
+{ echo '[Service]'; sed -n '/^#User=root/,$s/^#//p' "$LAB_ROOT/tools/systemd/drop-in.conf"; } |
+    lab_write server02 /etc/systemd/system/batond.service.d/root.conf
+lab_write server02 /etc/baton/baton.xml <<END
+<baton><group name="$LAB_GROUP">$resources<policy><set name="settle" value="1"/></policy>
+  <node name="server02" address="$(lab_address server02)"><local/></node>
+</group></baton>
+END
+lab_on server02 sh -ec 'systemctl daemon-reload; systemctl start batond'
+LAB_AT=server02
+require "a local batond adopts the agents" wait_for 60 lab_is_active server02
+lab_on server02 umount --lazy /srv/data
+check "... and repairs them" wait_for 90 lab_log_has 'restart in place done'
+check "... with the mounts of the machine" is_mounted server02
+check "... so that nginx answers" wait_for 30 answers server02
