@@ -65,6 +65,8 @@ cut_and_crash() {
     require "the primary goes on after the cut of $*" wait_for 120 has_gone_on "$releases"
     touch "$LAB_DIR/released"
     require "... and acknowledges rows that its peer lacks" wait_for 60 test "$LAB_DIR/evidence/acknowledged" -nt "$LAB_DIR/released"
+    # That row may be the one that was suspended, whose answer has the time of the cut.
+    require "... and answers again" wait_for 60 test "$LAB_DIR/evidence/answers" -nt "$LAB_DIR/released"
     lab_power_off server01
 }
 fails_for_copy() { lab_baton failover --force --reason test --to server02 --wait 2>&1 | grep 'the copy is Outdated'; }

@@ -249,7 +249,8 @@ static bool make_key(struct wizard *wizard)
 
 static bool give_key_to_batond(struct wizard *wizard)
 {
-    const struct passwd *user;
+    struct passwd entry, *user = NULL;
+    char buffer[4096];
     struct config *config;
     bool ok;
 
@@ -257,7 +258,9 @@ static bool give_key_to_batond(struct wizard *wizard)
         return false;
     }
     context_name_user(config);
-    user = config->user != NULL ? getpwnam(config->user) : NULL;
+    if (config->user != NULL) {
+        getpwnam_r(config->user, &entry, buffer, sizeof buffer, &user);
+    }
     ok = user == NULL || chown(wizard->key, user->pw_uid, user->pw_gid) == 0 ||
          new_fail(
              wizard, BATON_IO, "%s can't be given to %s: %s", wizard->key, config->user,

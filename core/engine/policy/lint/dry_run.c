@@ -107,6 +107,7 @@ void dry_run(struct policy *policy, enum policy_entry entry, int index, struct h
 
     ops.start = dry_start;
     ops.cancel = dry_cancel;
+    /* cppcheck-suppress autoVariables ; the pointer is restored below */
     policy->world = &w.world;
     task = policy_run(policy, entry, index, 0, deadline_ms, dry_ended, dry, NULL);
     for (int turn = 0; task != NULL && !dry->ended && turn < HOST_DRY_TURNS_MAX; turn++) {
