@@ -34,7 +34,7 @@ add() { # GROUP N…: its file, for each of these batonds
         mkdir -p "$work/$n/conf.d"
         cat >"$work/$n/conf.d/$group.xml" <<XML
 <group name="$group"><marks keep="no"/><readiness enabled="no"/>
-  <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$group"/><set name="every" value="0.5"/></policy>
+  <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$group"/><set name="every" value="0.5"/>${settings:-}</policy>
   <node name="server01" address="127.0.0.1" priority="1">$reach</node>
   <node name="server02" address="127.0.0.2" priority="2">$reach</node>
 </group>
@@ -138,7 +138,8 @@ never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=
 
 peers() {
     local n
-    reach=''
+    # A peer stops what runs on its node unless etcd answers within `settle`. files.lua's own is 0.3 s.
+    reach='' settings='<set name="settle" value="10"/>'
     add p1 server01 server02
     for n in server01 server02; do
         "$build/core/programs/guardian/baton-guardian" --socket "$work/$n/guardian.sock" 2>>"$work/$n.log" &

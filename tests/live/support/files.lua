@@ -84,5 +84,5 @@ return policy {
         { from = "Standby", to = "FailingBack", when = preferred_healthy_for(3600) },
     },
     alerts = param.alerts == "command" and { down = "failover", clear = "failback" } or nil,
-    settle = 0.3,
+    settle = param.settle or 0.3,
 }
