@@ -91,7 +91,7 @@ TEST_EACH(no_request_for_another_peer_is_carried_out, 3)
     struct world_request requests[] = {
         {.kind = WORLD_EXEC, .u.exec = {.node = "server02", .argv = argv}},
         {.kind = WORLD_ADDRESS,
-         .u.address = {WORLD_ADDRESS_PRESENT, "server02", "lo", "127.0.0.1/8"}},
+         .u.address = {WORLD_ADDRESS_PRESENT, "server02", "lo", "127.0.0.1/8", NULL}},
         {.kind = WORLD_FENCING_TOKEN, .u.fencing_token = {.node = "server02"}},
     };
 
