@@ -19,7 +19,7 @@ local function closed(names)
 end
 
 -- What the C part of the modelled Windows hosts gives its Lua part.
-files["tests/windows/*.lua"] = { std = "lua54", globals = { "arg" }, read_globals = { "lab_write", "lab_sleep", "lab_read", "lab_base64", "lab_unbase64", "lab_sha256", "lab_ticks", "lab_parse", "lab_lose", "lab_kill", "lab_counts" } }
+files["tests/windows/*.lua"] = { std = "lua54", globals = { "arg" }, read_globals = { "lab_unbase64", "lab_sha256", "lab_ticks", "lab_lose", "lab_kill", "lab_counts", "lab_start_task", "lab_set_port" } }
 files["lua/**/*.lua"] = closed(seen_by_policies)
 files["policies/*.lua"] = closed(seen_by_policies)
 files["tests/live/**/*.lua"] = closed(seen_by_policies)

@@ -442,6 +442,7 @@ local function add_fences(list, spec)
         spec.fence = table.move(fences, 1, #fences, #(spec.fence or {}) + 1, spec.fence or {})
         spec.checks = table.move(fences.checks, 1, #fences.checks, #(spec.checks or {}) + 1, spec.checks or {})
         merge(list.probes, fences.probes)
+        list.fence_probes = fences.probes
     end
     for _, level in ipairs(spec.fence or {}) do
         if type(level) == "table" and level.clients_only then
@@ -516,6 +517,7 @@ function defaults.complete(spec, host)
         r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
     end
     local fences = add_fences(list, spec)
+    list.warn_only = concat(spec.warn_only or {}, fences.warn_only)
     complete_probes(list, spec, set, wanted)
     list.todays_stop_list = list:format_stop_list(list, { list:has_writer() and group.share or nil })
     local items = spec.remediation or {}
@@ -524,8 +526,7 @@ function defaults.complete(spec, host)
         check_services(list)
         check_shares(list)
         items = complete_remediation(list, set, spec.remediation)
-        spec.health = spec.health or default_health(list, merge({}, spec.probes or {}),
-            concat(spec.warn_only or {}, fences.warn_only))
+        spec.health = spec.health or default_health(list, merge({}, spec.probes or {}), list.warn_only)
         spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set))
         spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
     end

@@ -86,7 +86,7 @@ end
 -- ---- By its cluster ------------------------------------------------------------------------
 
 ---@class NlbFence
----@field interface string   of the cluster on the nodes, such as "WAN"
+---@field interface? string  as of nlb.node
 ---@field deadline? number   seconds (20)
 
 --- From each other node in turn, stop the node's part of the Windows NLB cluster. It takes the clients

@@ -6,6 +6,7 @@
 local cross_platform   = require "cross_platform"
 local limits = require "limits"
 local remote = require "remote"
+local resource = require "resource"
 local windows_login = require "windows_login"
 
 local preflight = {}
@@ -442,6 +443,110 @@ local function may_kill(spec)
     }
 end
 
+-- ---- The daemon's probes -----------------------------------------------------------------------
+
+-- Whether all services, and all addresses, run on the node; nil and why if it does not answer.
+local function find_running(list, node)
+    local statuses, why = resource.status_checker(list)(node)
+    local running, has_exclusive = { service = true, address = true }, false
+    for i, r in ipairs(statuses and list or {}) do
+        local kind = r.address and "address" or "service"
+        running[kind] = running[kind] and (statuses[i].state == "running" or not r.exclusive)
+        has_exclusive = has_exclusive or kind == "service" and r.exclusive
+    end
+    running.service = running.service and (running.address or has_exclusive and list:has_writer())
+    return statuses and running, why
+end
+
+-- Left out are the probes that have a check of their own, and those that act: a fence's renews a lease, and
+-- `announced` sends ARP.
+local function applies(list, name, p, running)
+    if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or name == "announced"
+        or (list.fence_probes or {})[name] then
+        return false
+    elseif p.on ~= "holder" then
+        return p.on ~= "standbys" or not running.service
+    end
+    local needs_address = p.via == "floating" or p.kind == "address" or name:find "^address%d+$"
+    return running.service and (running.address or not needs_address)
+end
+
+-- As in the daemon, a probe has its timeout, and has failed only after several results in a row.
+local function run_probe(list, p, node)
+    local passed, detail
+    for try = 1, math.min(p.fall or 2, 3) do
+        if try > 1 then
+            sleep(math.min(p.every or 1, 1))
+        end
+        if p.kind == "custom" and p.timeout then
+            passed, detail = deadline(p.timeout, list.host.ask, p, node)
+        else
+            passed, detail = list.host.ask(p, node)
+        end
+        if passed then
+            break
+        end
+    end
+    return { passed, detail }
+end
+
+-- The daemon does not count these against a server if they have never passed. Many a network drops ping, for example.
+local function is_optional(list, name)
+    for _, other in ipairs { "alive", "clients", "gateway", "uplink", table.unpack(list.warn_only) } do
+        if name == other then
+            return true
+        end
+    end
+    return false
+end
+
+local function run_probes(list, node, names)
+    local results, lanes, taken = {}, {}, 0
+    for i = 1, math.min(#names, 4) do
+        lanes[i] = function()
+            while names[taken + 1] do
+                taken = taken + 1
+                local name = names[taken]
+                results[name] = run_probe(list, list.probes[name], node)
+            end
+        end
+    end
+    parallel(table.unpack(lanes))
+    return results
+end
+
+local function check_probes(list, node)
+    local running, why = find_running(list, node)
+    if not running then
+        return nil, "can't say: " .. why
+    end
+    local names, passed, failed, unknown, ignored = {}, {}, {}, {}, {}
+    for name, p in pairs(list.probes) do
+        names[#names + 1] = applies(list, name, p, running) and name or nil
+    end
+    for name, result in pairs(names[1] and run_probes(list, node, names) or {}) do
+        local into = result[1] and passed or is_optional(list, name) and ignored
+            or result[1] == false and failed or unknown
+        into[#into + 1] = result[1] and name or ("%s: %s"):format(name, result[2] or "no reason is given")
+    end
+    if failed[1] or unknown[1] then
+        local advice = "if the service has finished starting and works, the probe is wrong: correct its port, path or "
+            .. "host in the configuration"
+        if failed[1] then
+            return false, table.concat(failed, "; "), advice
+        end
+        return nil, table.concat(unknown, "; "), advice
+    end
+    return true, (passed[1] and table.concat(passed, ", ") or "none")
+        .. (ignored[1] and "; not needed, and not passed: " .. table.concat(ignored, "; ") or "")
+        .. (running.service and "" or "; the service does not run here, so its probes were not tried")
+end
+
+local function probes(list)
+    return { name = "probes", title = "the daemon's probes pass", timeout = 240, preflight_only = true,
+        run = function(node) return check_probes(list, node) end }
+end
+
 local function are_entered_by_ssh()
     for _, node in ipairs(group.nodes) do
         if node.transport == "ssh" then
@@ -462,7 +567,7 @@ end
 
 --- The list of them, for a policy.
 ---@param spec PolicySpec
----@param tools { clock: function, ask: function, digest: integer }  of the host
+---@param tools { clock: function, ask: function, digest: integer, list: ResourceList }  of the host
 ---@return Check[]
 function preflight.checks(spec, tools)
     local list = { check(servers), check(reached(tools)), check(clock(spec, tools)), check(addresses) }
@@ -501,6 +606,7 @@ function preflight.checks(spec, tools)
             list[#list + 1] = check(same_share)
         end
     end
+    list[#list + 1] = check(probes(tools.list))
     return list
 end
 

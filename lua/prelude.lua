@@ -610,6 +610,7 @@ return {
     step_run = run_step,
     step_undo = undo_step,
     generic = function(spec)
-        return require("preflight").checks(spec, { clock = clock_probe, ask = ask, digest = core.digest() })
+        return require("preflight").checks(spec,
+            { clock = clock_probe, ask = ask, digest = core.digest(), list = resources })
     end,
 }

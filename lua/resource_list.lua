@@ -27,6 +27,7 @@ local SYNC = script_file "linux/sync.sh"
 
 ---@class ResourceList: { [integer]: Resource }
 ---@field probes table<string, Probe>  all of the policy
+---@field warn_only string[]          the probes that the default health ignores
 ---@field probes_of string[][]         the names of each resource's probes
 ---@field names table<string, true>    by which the configuration may name the resources
 ---@field other_ports table<integer, true>  the ports of requirements

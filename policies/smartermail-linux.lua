@@ -42,7 +42,7 @@ table.insert(resources, set.order == "address-first" and #resources + 1 or 1, ma
 local installation = {
     start = resources, mail = mail, address = first_address, early = set.order == "service-first", ports = ports,
     service_folder = set.service_folder, mail_folder = set.mail_folder,
-    failover_file = set.failover_file or set.service_folder .. "/failoverConfig.xml",
+    failover_file = set.failover_file,
     old_paths = { set.mail_folder, table.unpack(set.old_paths) }, local_paths = set.local_paths,
     licence_days = set.licence_days, licence_until = set.licence_until, api = set, copy_deadline = set.copy_deadline,
 }

@@ -24,7 +24,7 @@ local windows     = require "windows"
 
 local set = smartermail.read_settings {
     -- What the servers call things.
-    interface        = "WAN",         -- of the cluster: Get-NlbClusterNodeNetworkInterface
+    interface        = settings.optional "string", -- of the cluster, on a server that is in several
     service          = "MailService",
     pool             = "SmarterMail", -- "": web mail is no IIS site
     service_folder   = -- of system files, before they came onto the share
@@ -88,7 +88,7 @@ local levels = { fence.nlb { interface = set.interface, deadline = set.nlb_deadl
 local installation = {
     start = resources, mail = mail, web = web, cluster = cluster, interface = set.interface, ports = ports,
     service_folder = set.service_folder, mail_folder = set.mail_folder, grant = set.grant,
-    failover_file = set.failover_file or set.service_folder .. "\\failoverConfig.xml",
+    failover_file = set.failover_file,
     old_paths = { set.mail_folder, table.unpack(set.old_paths) }, local_paths = set.local_paths,
     licence_days = set.licence_days, licence_until = set.licence_until, api = set, apart = set.share_every == 0,
     copy_deadline = set.copy_deadline,

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/pkcs12.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,38 @@ static bool is_safe(int fd, const char *name, const char *file, char *why, size_
     return true;
 }
 
+/* `bytes` follow the byte order mark. */
+static void copy_utf16(unsigned char *bytes, size_t len, bool little_endian, char *out)
+{
+    char *text;
+
+    len -= len % 2;
+    for (size_t i = 0; little_endian && i < len; i += 2) {
+        unsigned char low = bytes[i];
+
+        bytes[i] = bytes[i + 1];
+        bytes[i + 1] = low;
+    }
+    text = len > 0 ? OPENSSL_uni2utf8(bytes, (int)len) : NULL;
+    snprintf(out, SECRET_MAX + 1, "%s", text != NULL ? text : "");
+    OPENSSL_clear_free(text, text != NULL ? strlen(text) : 0);
+}
+
+bool secret_read_line(int fd, char out[SECRET_MAX + 1])
+{
+    unsigned char bytes[SECRET_MAX + 1] = {0};
+    ssize_t len = read(fd, bytes, SECRET_MAX);
+
+    if (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0) {
+        copy_utf16(bytes + 2, (size_t)len - 2, bytes[0] == 0xff, out);
+    } else {
+        snprintf(out, SECRET_MAX + 1, "%s", bytes + (memcmp(bytes, "\xef\xbb\xbf", 3) ? 0 : 3));
+    }
+    explicit_bzero(bytes, sizeof bytes);
+    out[strcspn(out, "\r\n")] = 0;
+    return out[0] != 0;
+}
+
 bool secret_read(
     const struct config *config, const char *name, char out[SECRET_MAX + 1], char *why,
     size_t why_size)
@@ -53,7 +86,6 @@ bool secret_read(
     const char *file = file_of(config, name);
     int fd = file != NULL ? owner_open(file) : -1;
     bool good = false;
-    ssize_t len;
 
     if (file == NULL) {
         snprintf(why, why_size, "no secret %.64s in the configuration", name);
@@ -66,10 +98,7 @@ bool secret_read(
     if (!is_safe(fd, name, file, why, why_size)) {
         goto out;
     }
-    len = read(fd, out, SECRET_MAX);
-    out[len > 0 ? len : 0] = 0;
-    out[strcspn(out, "\r\n")] = 0;
-    good = out[0] != 0;
+    good = secret_read_line(fd, out);
     if (!good) {
         snprintf(why, why_size, "secret %.64s: %.200s has no text in its first line", name, file);
     }

@@ -20,6 +20,10 @@ bool secret_read(
     const struct config *config, const char *name, char out[SECRET_MAX + 1], char *why,
     size_t why_size);
 
+/* Read the first line of an open file, as UTF-8. Editors of Windows begin a file with a byte order
+ * mark, and PowerShell writes UTF-16. False if the line is empty. */
+bool secret_read_line(int fd, char out[SECRET_MAX + 1]);
+
 /* Who was told a secret may repeat it, in an error or on a page for developers, and what he says
  * goes to logs and the history: put stars in its place. */
 void secret_blot(char *text, size_t len, const char *secret);

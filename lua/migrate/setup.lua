@@ -125,6 +125,7 @@ end
 ---@field unless? fun(node: Node): boolean, string  if this is true nothing is done
 ---@field after? string      an earlier step that changes what is looked at
 ---@field holds_until? string stopped: if the run ends before that later step is done, it is started again
+---@field stays? fun(): string?  why the service must not be started now
 ---@field unbroken? boolean  as in Step
 ---@field back? Node        started: the node that serves again if the start fails
 
@@ -165,7 +166,10 @@ function setup.stopped(spec)
             return true, "stopped", ran
         end,
         undo = function(node, memo)
-            local stopped = {}
+            local stopped, stays = {}, spec.stays and spec.stays()
+            if stays then
+                return true, stays
+            end
             for i in (memo or ""):gmatch "%d+" do
                 stopped[parts[tonumber(i)]] = true
             end
@@ -264,6 +268,10 @@ local TRIED = "tried"
 function setup.started(spec)
     local node = spec.node
     local function begin(again)
+        local stays = spec.stays and spec.stays()
+        if stays then
+            return false, stays
+        end
         local out, why = setup.all_out(spec.stop, node)
         if out == false and again then
             out, why = setup.stop_everywhere(spec.stop)

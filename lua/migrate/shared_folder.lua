@@ -10,7 +10,8 @@ local remote     = require "remote"
 local shared_folder = {}
 
 local SIGN = ".baton-share"
-shared_folder.SIGN = SIGN
+local IN_USE = ".baton-in-use"
+shared_folder.SIGN, shared_folder.IN_USE = SIGN, IN_USE
 -- $0: the group. Two groups of one monitor may name the same share by mistake, and two people may have a record each.
 local WHO = [[id=$(cat /etc/machine-id 2>/dev/null || uname -n):$(echo "$BATON_RECORD" | cksum | cut -d' ' -f1)
 echo "$id/$0 $(id -un) on $(uname -n) for $0, $(date +'%F %R, run %s%N')"]]
@@ -32,7 +33,6 @@ catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }]]
 local UNSIGN = 'exec rm -f -- "$1/$2"'
 local WIN_UNSIGN = "[IO.File]::Delete([IO.Path]::Combine($args[0], $args[1]))"
 
-local IN_USE = ".baton-in-use"
 local NOTE = [[
 cd -- "$1" || exit 1
 [ -s "$2" ] || { date -u +%FT%TZ >"$2.new" && mv -fT -- "$2.new" "$2"; }]]
@@ -278,6 +278,24 @@ end
 function shared_folder.lacks(node, share, other)
     local result = cross_platform.run(node, 300, LACKS, WIN_LACKS, share, other)
     return result.ok and (result.out:match "[^\r\n]+" or "") or nil, remote.complaint(result)
+end
+
+local NEWER = script_file "shared_folder/newer.sh"
+local WIN_NEWER = script_file "shared_folder/newer.ps1"
+
+--- The files below `folder` that a copy from `own` would replace by older ones: at most 200 relative paths. Waits.
+---@param node Node
+---@param folder string
+---@param own string
+---@param skip string  a folder at the top that is not copied, or ""
+---@return string[]? names
+---@return string? why
+function shared_folder.find_newer(node, folder, own, skip)
+    local result, names = cross_platform.run(node, 7000, NEWER, WIN_NEWER, folder, own, skip), {}
+    for name in result.out:gmatch "[^\r\n]+" do
+        names[#names + 1] = name
+    end
+    return result.ok and names or nil, remote.complaint(result)
 end
 
 --- Does the folder hold anything except Baton's marks? Waits.

@@ -8,6 +8,9 @@
 -- failoverConfig.xml on the primary is the switch. It is written last: before that the service works from the
 -- server's own disk, whatever goes wrong, and from then on from the share, onto which nothing is copied any more.
 -- `--undo` brings back what came since, and switches back last.
+--
+-- Baton does not write the failover settings of a version with JSON settings. There the note that the share is in use
+-- is the switch, and the service stays stopped until a person has changed the settings.
 
 local bindings          = require "bindings"
 local copies            = require "copies"
@@ -26,7 +29,7 @@ local smartermail_setup = {}
 ---@field mail Resource         the service among them
 ---@field service_folder string on the servers: DAT and XML files, settings
 ---@field mail_folder string    on the servers: mail data
----@field failover_file string  on the servers: failoverConfig.xml
+---@field failover_file? string on the servers, if it is not in its usual place
 ---@field old_paths string[]    prefixes that become the share
 ---@field local_paths? string[] prefixes that stay on each server's own disk
 ---@field grant? string         Windows: accounts that may write the shared Service folder, with commas between
@@ -42,11 +45,13 @@ local SHORT = 60 -- seconds of a copy, after which another one before the downti
 ---@class SetupPlace  what all steps work with
 ---@field spec SmarterMailSetup
 ---@field share string
+---@field failover_file string  failoverConfig.xml
 ---@field service string   the Service folder on it
 ---@field primary Node
 ---@field standby Node     the first of them
 ---@field address? string  those that clients use, for a sentence
 ---@field mail boolean     the mail data move, too
+---@field is_unswitched? boolean  JSON settings: this run has seen the share unused, and has not changed that
 
 local function has_settings(place, node)
     return shared_folder.has_files(node, place.service, { yes = place.service .. " has the system files",
@@ -136,7 +141,7 @@ end
 
 -- The text as it is, the lines that say what is to be changed in it, and those settings.
 local function failover_of(place, node)
-    local path = place.spec.failover_file
+    local path = place.failover_file
     local text, why = smartermail_files.failover_text(node, path)
     if not text then
         return nil, why
@@ -148,8 +153,26 @@ local function failover_of(place, node)
     return text, lines, changes
 end
 
+-- A JsonFailover; false if the primary's settings are XML; nil and why.
+local function json_of(place, node)
+    if place.is_xml then
+        return false
+    end
+    local found, why = smartermail_files.json_failover(node or place.primary, place.spec)
+    place.is_xml = not node and found == false
+    return found, why
+end
+
 -- Does the primary's service take its settings from the share? Whether that is there just now makes no difference.
 local function is_switched(place)
+    local found, why = json_of(place)
+    if found and not found.uses_share then
+        local used, since = shared_folder.was_used(place.primary, place.service)
+        place.is_unswitched = used == false or used == nil and place.is_unswitched
+        return used, since
+    elseif found ~= false then
+        return found and true, why
+    end
     local text, lines, changes = failover_of(place, place.primary)
     if not text then
         return nil, lines
@@ -175,7 +198,7 @@ local function must_not_have_left(place)
     end
     return nil, ("%s: %s no longer leads to %s, which was in use since %s: there may be new mail on both. To go on "
         .. "with what is on the share, set IsEnabled and SharedSystemFilesPath there again; to bring it back to %s: "
-        .. "baton %s --undo"):format(place.primary.name, place.spec.failover_file, place.service, since,
+        .. "baton %s --undo"):format(place.primary.name, place.failover_file, place.service, since,
         place.mail and place.spec.mail_folder or place.spec.service_folder, place.mail and "migrate" or "init")
 end
 
@@ -238,12 +261,15 @@ local function failover_text(place)
         return nil, lines
     end
     local new, why = failover_config(text, changes)
-    return new, ("%s: %s: %s"):format(place.primary.name, place.spec.failover_file, why or table.concat(lines, "; "))
+    return new, ("%s: %s: %s"):format(place.primary.name, place.failover_file, why or table.concat(lines, "; "))
 end
 
 -- The file as it was before; where somebody has changed it since, only the settings that were ours.
 local function failover_restored(place, node, sum)
-    local path = place.spec.failover_file
+    local path = place.failover_file
+    if json_of(place) then
+        return true, "it was not changed"
+    end
     local text, why = smartermail_files.failover_text(node, path)
     if not text then
         return nil, why
@@ -274,10 +300,16 @@ local function failover_restored(place, node, sum)
     return done or false, done and "switched back; what else was changed in it since is kept" or wrong
 end
 
--- `write`: puts the text in the place of the file.
-local function failover_step(place, fields, write)
-    local path = place.spec.failover_file
+-- `write` puts the text in the place of the file. `by_hand` runs instead if the settings are JSON.
+local function failover_step(place, fields, write, by_hand)
+    local path = place.failover_file
     fields.look = function(node)
+        local found, unread = json_of(place)
+        if found and by_hand then
+            return is_switched(place)
+        elseif found ~= false then
+            return found and true, unread or "this version has JSON settings"
+        end
         local wanted, why = failover_text(place)
         local text, failed = smartermail_files.failover_text(node, path)
         if not wanted or not text then
@@ -286,6 +318,9 @@ local function failover_step(place, fields, write)
         return text == wanted, text == wanted and "it says " .. place.service or "not yet", edits.sum(wanted)
     end
     fields.plan = function(node)
+        if json_of(place) then
+            return { "nothing more is copied to the share" }
+        end
         local text, lines = failover_of(place, node)
         if not text then
             error(lines, 0)
@@ -296,6 +331,9 @@ local function failover_step(place, fields, write)
         return lines
     end
     fields.run = function(node)
+        if json_of(place) then
+            return by_hand(node)
+        end
         local text, why = failover_text(place)
         if not text then
             return nil, why
@@ -395,9 +433,20 @@ local function made_back(place, node)
             return done, why
         end
     end
-    local done, why = copy(system_copy(place, true))
+    local found = json_of(place) -- The share has an older copy of these failover settings.
+    local text, why = "", nil
+    if found then
+        text, why = smartermail_files.failover_text(node, found.path)
+    end
+    local done = text
+    if done then
+        done, why = copy(system_copy(place, true))
+    end
     if done and place.mail then
         done, why = paths_restored(place, node)
+    end
+    if done and found then
+        done, why = edits.write(node, found.path, text, true)
     end
     return done and made, done and "brought back: " .. table.concat(words, "; ") or why
 end
@@ -414,10 +463,27 @@ local function nothing_came(node, made)
     return true
 end
 
+-- With JSON settings the note on the share does not prove that failover was ever turned on. If it was not, the old disk
+-- may have the newer mail.
+local function check_old_disk_is_unused(place, node)
+    local own = place.spec.mail_folder
+    local newer, why = shared_folder.find_newer(node, own, place.share, "Service")
+    if not newer then
+        return nil, why
+    end
+    local unused = not newer[1] and shared_folder.knows_copies(node, own) -- A copy back has begun.
+    if not newer[1] and not unused then
+        unused, why = copies.is_unchanged(node, mail_copy(place, { last = true }))
+    end
+    return unused, unused == nil and why or ("SmarterMail has written to %s since the last copy (%s), so nothing is "
+        .. "brought back. If it never worked from the share, delete %s and run this again")
+        :format(own, newer[1] or why, files.join(node, place.service, shared_folder.IN_USE))
+end
+
 -- What came since the share is used: mail, domains, settings. The switch comes last. Where anything fails the
--- service goes on from the share.
+-- service goes on from the share; with JSON settings, which Baton can't switch, it stays stopped.
 local function brought_back(place, node, sum)
-    local path = place.spec.failover_file
+    local path = place.failover_file
     local so, why = is_switched(place)
     place.in_use = nil
     if so == false then
@@ -429,6 +495,14 @@ local function brought_back(place, node, sum)
         end
         return failover_restored(place, node, sum)
     end
+    local found = json_of(place)
+    if found and found.uses_share then
+        return false, ("turn failover off in %s on each server, without restarting SmarterMail; then run this again")
+            :format(found.path)
+    elseif found and not found.lines then
+        return false, ("Baton can't see whether this version uses the share. If it never has, delete %s, run this "
+            .. "again, and start SmarterMail"):format(files.join(node, place.service, shared_folder.IN_USE))
+    end
     local brought, unseen = mail_was_brought(place)
     if brought == nil then
         return nil, unseen
@@ -437,6 +511,12 @@ local function brought_back(place, node, sum)
     elseif place.mail and brought and together(node, place.spec.mail_folder, place.share) then
         return false, ("mail_folder is %s, to which the mail was brought: set it to where it was before, and begin "
             .. "again"):format(place.share)
+    end
+    if found and place.mail and brought then
+        so, why = check_old_disk_is_unused(place, node)
+        if not so then
+            return so, why
+        end
     end
     local text, failed = smartermail_files.failover_text(node, path)
     if not text then
@@ -467,6 +547,9 @@ local function brought_back(place, node, sum)
             share_restored(place, node) -- for the next migration; whatever comes of it, the service is back
         end
         return done, done and words or why
+    end
+    if found then
+        return done, why .. "; SmarterMail stays STOPPED until this has succeeded, or failover is on again"
     end
     local is = smartermail_files.failover_text(node, path)
     so, failed = is == text, nil
@@ -509,11 +592,22 @@ local function switched(place)
         end
         return done, back and why or ("%s; and %s can't be set back: %s"):format(why, path, failed)
     end
-    return failover_step(place, { name = "failover-config", title = "the switch: failoverConfig.xml", on = "primary",
+    local function end_copies(node)
+        local done, why = setup.all_out(place.spec.stop)
+        if done then
+            done, why = nothing_is_new(node)
+        end
+        if done then
+            place.is_unswitched = nil
+            done, why = shared_folder.note_use(node, place.service)
+        end
+        return done, done and "nothing more is copied to the share" or why
+    end
+    return failover_step(place, { name = "failover-config", title = "the switch to the share", on = "primary",
         deadline = 2 * place.spec.copy_deadline + 300,
         undo = function(node, sum)
             return brought_back(place, node, sum)
-        end }, write)
+        end }, write, end_copies)
 end
 
 -- Who sets the switch back by hand later finds old mail on the server's own disk, which must not come over the
@@ -554,7 +648,8 @@ local function who_else_serves(place)
             local text, lines, changes = failover_of(place, node)
             if not text then
                 return nil, lines
-            elseif not here or not changes.IsEnabled and not changes.SharedSystemFilesPath then
+            elseif not here or not changes.IsEnabled and not changes.SharedSystemFilesPath
+                or (json_of(place, node) or {}).uses_share then
                 return node.name
             end
         end
@@ -580,6 +675,69 @@ local function serves_here(place)
                 :format(name, primary.name, name, primary.name) or why
         end,
     }
+end
+
+-- ---- What is on the share already ------------------------------------------------------------------
+
+-- Is the shared file what Baton has made of the original beside it, by rewriting its paths?
+local function is_rewritten(place, node, path)
+    local was = edits.would_transform(node, path .. ".before-baton", place.rules)
+    local is = was and edits.would_transform(node, path, {})
+    return is and was.sha256_out == is.sha256_in
+end
+
+-- The first file on the share that a copy would replace by an older one; "" if there is none; nil and why.
+local function find_newer(place, node)
+    local spec = place.spec
+    local names, why = shared_folder.find_newer(node, place.service, spec.service_folder, "failoverConfig.xml")
+    for _, name in ipairs(names or {}) do
+        local path = files.join(node, place.service, name)
+        if not is_rewritten(place, node, path) then
+            return path
+        end
+    end
+    if names and place.mail and not together(node, spec.mail_folder, place.share) then
+        names, why = shared_folder.find_newer(node, place.share, spec.mail_folder, "Service")
+        return names and (names[1] and files.join(node, place.share, names[1]) or ""), why
+    end
+    return names and "", why
+end
+
+-- SmarterMail may work from the share although Baton can't see that in its settings. A copy would then bring stale
+-- files over those in use.
+local function check_share_is_free(place, node)
+    local used, why = uses_share(place)
+    if used ~= false then
+        return used, why
+    end
+    local advice = "SmarterMail may be using it, so nothing is copied. If it does, there is nothing to set up. If not, "
+        .. "move %s away and run this again"
+    local settings, unread = smartermail_files.with_paths(node, place.service)
+    local are_ours = settings and not settings[1]
+    if are_ours == false then
+        are_ours, unread = shared_folder.knows_copies(node, place.service)
+    end
+    if not are_ours then
+        return are_ours, are_ours == nil and unread
+            or ("Baton did not bring %s there. " .. advice):format(settings[1], "that folder")
+    end
+    local newer, unseen = find_newer(place, node)
+    if newer ~= "" then
+        return newer and false, newer and ("%s is newer than the file on %s. " .. advice):format(newer, node.name, "it")
+            or unseen
+    end
+    return true, "nothing there is newer"
+end
+
+local function share_is_free(place)
+    local function run(node)
+        return check_share_is_free(place, node)
+    end
+    return step { name = "share-is-free", title = "the share has no newer data", on = "primary", deadline = 14400,
+        look = run, run = run,
+        plan = function(node)
+            return { select(2, run(node)) }
+        end }
 end
 
 -- ---- The share -----------------------------------------------------------------------------------
@@ -860,26 +1018,95 @@ end
 
 -- ---- People --------------------------------------------------------------------------------------
 
--- SmarterTools describes the file for versions that keep their settings in XML. Nobody has told whether one that
--- comes without it reads it.
-local function new_file_allowed(place)
-    local path = place.spec.failover_file
+-- False, with the reason, if a person has to change the failover settings of a node. If `trusts`, settings that Baton
+-- can't read count as right.
+local function needs_nobody(place, trusts)
+    for _, node in ipairs(group.nodes) do
+        local found, why = json_of(place, node ~= place.primary and node or nil)
+        if not found then
+            return found == false or nil, why or "Baton writes failoverConfig.xml"
+        elseif found.lines and found.lines[1] then
+            return false, ("%s: %s: %s"):format(node.name, found.path, table.concat(found.lines, "; "))
+        elseif not found.lines and not trusts then
+            return false, node.name .. " has JSON settings, and no failover settings that Baton can read"
+        end
+    end
+    return true, "failover is on"
+end
+
+-- Asked before the downtime, which would otherwise last until the administrator has found out.
+local function switch_is_known(place)
     return step {
-        name = "new-failover-config", title = "failoverConfig.xml comes with SmarterMail", question = true,
-        deadline = 120,
-        human = ("Baton would write %s where there is none. A newer SmarterMail, with its settings in JSON, may not "
-            .. "read it.\nAsk SmarterTools whether your version does, or correct failover_file; go on only if it does.")
-            :format(path),
-        look = function()
-            for _, node in ipairs(group.nodes) do
-                local text, why = smartermail_files.failover_text(node, path)
-                if text == nil then
-                    return nil, why
-                elseif text == "" then
-                    return false, node.name .. " has none"
-                end
+        name = "json-settings", title = "who turns failover on", question = true, deadline = 120,
+        human = "This SmarterMail has JSON settings. The format of its failover settings is not documented, so Baton "
+            .. "does not write them.\nYou will be asked to turn failover on by hand, while SmarterMail is stopped. "
+            .. "Find out how in SmarterTools' guide for your version, and go on only then.",
+        look = function() return needs_nobody(place) end,
+    }
+end
+
+local function switched_by_hand(place)
+    return step {
+        name = "failover-by-hand", title = "failover is turned on", question = true, deadline = 120,
+        human = ("On each server, turn failover on as SmarterTools' guide for your version says. The system files are "
+            .. "in %s, and the clients' address is %s.\nDo not start SmarterMail: it stays stopped until you go on.")
+            :format(place.service, place.address or "the floating address"),
+        look = function() return needs_nobody(place) end,
+    }
+end
+
+-- Until the settings are changed, a start would write new mail to the old disk, from which nothing is copied any more.
+local function awaits_person(place)
+    local found = not place.is_switch_checked and json_of(place)
+    if found ~= false and not (found or {}).uses_share and is_switched(place) ~= false and not place.is_unswitched then
+        return "it stays STOPPED until you have turned failover on, and run this again"
+    end
+end
+
+-- After an undo that has failed, the old disk may have only a part of what is on the share.
+local function is_half_undone(place)
+    local found = json_of(place)
+    if found and found.lines and not found.uses_share and is_switched(place) ~= false then
+        return "it is not started: failover is off, and the share may have newer data"
+    end
+end
+
+-- A process that was started before the settings were changed still works from the old disk.
+local function check_stopped_since_copy(place, node)
+    local copied, why = shared_folder.knows_copies(node, place.service)
+    if not copied then
+        return copied == false or nil, why
+    end
+    local runs, unseen = resource.runs(place.spec.mail, node)
+    if runs then
+        return false, ("SmarterMail runs on %s, and may have read its old settings. Stop it, and run this again")
+            :format(node.name)
+    end
+    return runs == false or nil, unseen or "it is stopped"
+end
+
+local function switch_checked(place)
+    return step {
+        name = "failover-checked", title = "the old disk has nothing new", on = "primary", deadline = 900,
+        look = function(_, checked)
+            place.is_switch_checked = checked == "checked" or json_of(place) == false
+            return place.is_switch_checked, "nothing is left to check"
+        end,
+        plan = function() return { "nothing is changed by this" } end,
+        run = function(node)
+            local done, why = needs_nobody(place, true)
+            if done then
+                done, why = check_stopped_since_copy(place, node)
             end
-            return true, "each server has one"
+            if done and place.mail and mail_was_brought(place) then
+                done, why = copies.is_unchanged(node, mail_copy(place, { last = true }))
+                why = done ~= false and why or ("SmarterMail has written to %s since the last copy (%s). To copy that "
+                    .. "too, %sdelete %s and run this again"):format(place.spec.mail_folder, why,
+                    (json_of(place) or {}).lines and "turn failover off, " or "",
+                    files.join(node, place.service, shared_folder.IN_USE))
+            end
+            place.is_switch_checked = done
+            return done, why, done and "checked" or nil
         end,
     }
 end
@@ -981,7 +1208,7 @@ local function ending(place, parts, list)
         setup.stopped(parts { name = "stop-standby", title = "SmarterMail stopped again", on = "standbys",
             after = "start-standby", holds_until = "start-primary", unbroken = true }),
         setup.started(parts { name = "start-primary", title = "SmarterMail on " .. primary.name, node = primary,
-            after = "start-standby", unbroken = true }),
+            after = "start-standby", unbroken = true, stays = function() return is_half_undone(place) end }),
         licence(place, primary, "re-activate", "start-primary"),
         ports_bound(place),
         place.spec.web and sites_bound(place) or nil,
@@ -1007,6 +1234,7 @@ function smartermail_setup.steps(spec)
     end
     local function new_place(mail)
         return {
+            failover_file = smartermail_files.xml_path(primary, spec),
             spec = spec, share = group.share, service = smartermail_files.shared_folder(primary), mail = mail,
             rules = smartermail_files.rules(spec), primary = primary, standby = standby,
             address = bindings.addresses(),
@@ -1018,15 +1246,15 @@ function smartermail_setup.steps(spec)
     end
     local function stopped(place, name, on)
         return setup.stopped(parts { name = name, title = "SmarterMail stopped", on = on,
-            holds_until = on ~= "standbys" and "start-primary" or nil, unless = function()
-                return uses_share(place)
-            end })
+            holds_until = on ~= "standbys" and "start-primary" or nil,
+            unless = function() return uses_share(place) end, stays = function() return awaits_person(place) end })
     end
     local all, settings = new_place(true), new_place(false)
     return {
         init = ending(settings, parts, {
             serves_here(settings),
-            new_file_allowed(settings),
+            share_is_free(settings),
+            switch_is_known(settings),
             share_writable(settings),
             service_folder(settings),
             stopped(settings, "stop", "each"),
@@ -1034,10 +1262,13 @@ function smartermail_setup.steps(spec)
             failover_copied(settings),
             switched(settings),
             use_noted(settings),
+            switched_by_hand(settings),
+            switch_checked(settings),
         }),
         migrate = ending(all, parts, {
             serves_here(all),
-            new_file_allowed(all),
+            share_is_free(all),
+            switch_is_known(all),
             nothing_elsewhere(all, "other-disks", "all mail is in the copied folders"),
             share_writable(all),
             service_folder(all),
@@ -1054,6 +1285,8 @@ function smartermail_setup.steps(spec)
             failover_copied(all),
             switched(all),
             use_noted(all),
+            switched_by_hand(all),
+            switch_checked(all),
         }),
         clean = {
             cleaned("share", all.share),

@@ -22,8 +22,7 @@ local SWITCHES = "/COPY:DAT|/DCOPY:T|/R:2|/W:2|/MT:16|/XC|/XN|/XO|/BYTES|/NDL|/N
 -- At the top of a drive; nobody can read them.
 local SYSTEM = { "System Volume Information", "$RECYCLE.BIN" }
 
-local LONG_PATHS = script_file "windows_copies/long_paths.ps1" .. "\n"
-local COPY = LONG_PATHS .. script_file "windows_copies/copy.ps1"
+local COPY = script_file "windows_copies/copy.ps1"
 
 -- Without a backslash at its end: "C:\SmarterMail", "E:".
 local function bare(path)
@@ -83,7 +82,7 @@ function windows_copies.run(node, copy)
     return true, copied
 end
 
-local CHANGED = LONG_PATHS .. script_file "windows_copies/changed.ps1"
+local CHANGED = script_file "windows_copies/changed.ps1"
 
 ---@param node Node
 ---@param copy Copy
@@ -120,7 +119,7 @@ function windows_copies.forget(node, copy, share)
     return true, "what was copied stays"
 end
 
-local REPLACED = LONG_PATHS .. script_file "windows_copies/replaced.ps1"
+local REPLACED = script_file "windows_copies/replaced.ps1"
 
 local function look_at_replaced(node, folder, is_removed, timeout)
     local path = bare(folder) .. "\\.baton-replaced"

@@ -58,4 +58,24 @@ function powershell.run(node, fields, script, ...)
     return node:exec(fields)
 end
 
+--- Parse output whose lines are "KEY VALUE". An empty value is left out.
+---@param text string
+---@param facts table  gets the values. If it has a list for a key, each line adds its words, split at each space
+---@return table facts
+function powershell.parse_facts(text, facts)
+    for line in text:gmatch "[^\r\n]+" do
+        local key, value = line:match "^(%l+) (.-)%s*$"
+        if type(facts[key]) == "table" then
+            local words = {}
+            for word in value:gmatch "[^ ]*" do
+                words[#words + 1] = word
+            end
+            table.insert(facts[key], words)
+        elseif key and value ~= "" then
+            facts[key] = value
+        end
+    end
+    return facts
+end
+
 return powershell

@@ -82,15 +82,55 @@ local STATUS = LEFTOVERS .. script_file "windows_service/status.ps1"
 local AUTOSTART = FIND .. script_file "windows_service/autostart.ps1"
 local FACTS = FIND .. script_file "windows_service/facts.ps1"
 
-local function check_start_type(node, name)
-    local facts, why = windows.service_facts(node, name)
-    if not facts then
-        return nil, why
-    elseif not facts.start then
+local function check_start_type(node, facts)
+    if not facts.start then
         return nil, "can't say: the host has no StartMode of a service"
     end
     return facts.start:lower() ~= "auto", facts.start,
-        ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, name)
+        ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, powershell.quote(facts.name))
+end
+
+-- The actions are 1: restart the service; 2: restart the computer; 3: run a program. Disabling the service stops only
+-- the first.
+local function check_recovery(node, facts)
+    local actions = facts.recovery or ""
+    if actions:find "[23]" then
+        return false, ("a recovery action of %s %s, also after Baton has killed it")
+            :format(facts.name, actions:find "2" and "restarts the computer" or "runs a program"),
+            ('on %s, in cmd.exe: sc.exe failure "%s" reset= 0 actions= ""'):format(node.name, facts.name)
+    end
+    return true, actions:find "1" and ("Windows restarts %s after a crash; Baton disables it before each stop")
+        :format(facts.name) or "there is no recovery action"
+end
+
+-- One check for all services of the group.
+local function service_checks(_, list)
+    local function for_each(judge)
+        return function(node)
+            local so, detail, advice
+            for _, r in ipairs(list) do
+                if r.kind == "service" then
+                    local facts, why, is_missing = windows.service_facts(node, r.name)
+                    if not facts then
+                        if is_missing then
+                            return false, why, ("on %s: install it; Get-Service lists the names"):format(node.name)
+                        end
+                        return nil, why
+                    end
+                    so, detail, advice = judge(node, facts)
+                    if not so then
+                        break
+                    end
+                end
+            end
+            return so, detail, advice
+        end
+    end
+    return {
+        { name = "autostart", title = "the service does not start by itself", timeout = 60,
+            run = for_each(check_start_type) },
+        { name = "recovery", title = "no recovery action undoes a stop", timeout = 60, run = for_each(check_recovery) },
+    }
 end
 
 --- A Windows service. Baton disables it before a stop or a kill, so that no recovery action starts it again, and
@@ -105,8 +145,7 @@ function windows.service(options)
         start = powershell.request(START, name), stop = powershell.request(STOP, name),
         kill = powershell.request(KILL, name), status = powershell.request(STATUS, name),
         autostart = powershell.request(AUTOSTART, name),
-        checks = { { name = "autostart", title = "the service does not start by itself", timeout = 60,
-            run = function(node) return check_start_type(node, name) end } },
+        checks = service_checks,
     }, options)
 end
 
@@ -124,26 +163,24 @@ end
 ---@field start? string    "Auto", "Manual" …
 ---@field account? string  "LocalSystem"
 ---@field sid? string      of that account: "S-1-5-19"
+---@field computer string  the server's NetBIOS name
+---@field version? string  of its program
+---@field recovery? string the types of its recovery actions: "1 1 0"
 
 --- How a service starts, and as whom; nil and why. Waits.
 ---@param node Node
 ---@param name string
 ---@return ServiceFacts?
 ---@return string? why
+---@return boolean? is_missing  the node has no such service
 function windows.service_facts(node, name)
     local result = powershell.run(node, { timeout = 25 }, FACTS, name)
     if not result.ok then
         return remote.unanswered(result)
     end
-    local facts = {}
-    for line in result.out:gmatch "[^\r\n]+" do
-        local key, value = line:match "^(%l+) (.-)%s*$"
-        if key and value ~= "" then
-            facts[key] = value
-        end
-    end
+    local facts = powershell.parse_facts(result.out, {})
     if not facts.name then
-        return nil, "there is no service " .. name
+        return nil, "there is no service " .. name, true
     end
     return facts
 end
@@ -190,14 +227,26 @@ end
 -- WebAdministration brings scripts of its own, which a policy of Restricted does not load.
 local REMOTING = [[
 Import-Module NetworkLoadBalancingClusters
-Import-Module WebAdministration
+if ($args[0]) { Import-Module WebAdministration }
 Write-Output "$(Get-ExecutionPolicy)"]]
 
 --- Can the modules be loaded that the policies need? Prints the execution policy. Waits.
 ---@param node Node
+---@param needs_iis boolean
 ---@return Result
-function windows.remoting(node)
-    return powershell.run(node, { timeout = 30 }, REMOTING)
+function windows.remoting(node, needs_iis)
+    return powershell.run(node, { timeout = 30 }, REMOTING, needs_iis and "yes" or "")
+end
+
+local INSTALLATION = [[
+[Microsoft.Win32.Registry]::GetValue('HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows NT\CurrentVersion',
+    'InstallationType', '')]]
+
+--- Prints how Windows is installed: "Server", "Server Core" or "Client". Waits.
+---@param node Node
+---@return Result
+function windows.installation_type(node)
+    return powershell.run(node, { timeout = 25 }, INSTALLATION)
 end
 
 -- ---- For the shipped probes ------------------------------------------------------------------

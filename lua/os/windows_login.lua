@@ -51,12 +51,10 @@ function windows_login.ways(node)
         ("on %s, in an elevated PowerShell: %s"):format(node.name, opener(node, own[1], states[own[1]]))
 end
 
--- 544 is the group of administrators, whatever it is called.
-local WHO = [[
-$me = [Security.Principal.WindowsIdentity]::GetCurrent()
-Write-Output $me.Name
-Write-Output "$($PSVersionTable.PSVersion) on Windows $([Environment]::OSVersion.Version)"
-if (-not (New-Object Security.Principal.WindowsPrincipal $me).IsInRole(544)) { exit 3 }]]
+local WHO = script_file "windows/account.ps1"
+
+local UAC_OFF = "New-ItemProperty HKLM:\\SOFTWARE\\Microsoft\\Windows\\CurrentVersion\\Policies\\System "
+    .. "LocalAccountTokenFilterPolicy -Value 1 -Type DWord -Force"
 
 --- Log in anew: does that work, by what, and is the account an administrator? Waits.
 ---@param node Node
@@ -68,12 +66,17 @@ function windows_login.enter(node)
     local account, version = result.out:match "^([^\r\n]*)%s+([^\r\n]*)"
     if result.ok then
         return true, ("%s; as %s; PowerShell %s"):format(result.detail, account, version)
-    elseif result.failed and result.code == 3 then
-        return false, ("%s is not an administrator"):format(account),
-            ("on %s, in an elevated PowerShell: Add-LocalGroupMember -SID S-1-5-32-544 -Member %s"):format(node.name,
-                powershell.quote(account))
+    elseif result.failed and (result.code == 3 or result.code == 4) then
+        local add = "Add-LocalGroupMember -SID S-1-5-32-544 -Member " .. powershell.quote(account)
+        return false, account .. (result.code == 3 and " is not an administrator"
+                or " is not an administrator at a remote login: UAC filters local accounts"),
+            ("on %s, in an elevated PowerShell: %s"):format(node.name,
+                result.code == 3 and add or UAC_OFF .. "; if it is no administrator at all: " .. add)
     end
-    return false, result.detail
+    -- WinRM usually refuses a filtered account before any script runs.
+    local is_refused = result.detail:find "make it an administrator" or result.detail:find "not an administrator"
+    return false, result.detail, is_refused and ("if it is a local account and an administrator already, UAC filters "
+        .. "it. On %s, in an elevated PowerShell: %s"):format(node.name, UAC_OFF) or nil
 end
 
 return windows_login

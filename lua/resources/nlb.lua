@@ -14,15 +14,13 @@ local NODE = script_file "nlb/node.ps1" .. "\n"
 local STATE = NODE .. script_file "nlb/state.ps1" .. "\n"
 local STATUS = STATE .. script_file "nlb/status.ps1"
 local START = STATE .. script_file "nlb/start.ps1"
-local STOP = script_file "nlb/stop.ps1"
-local DRAIN = script_file "nlb/drain.ps1"
+local STOP = NODE .. script_file "nlb/stop.ps1"
+local DRAIN = NODE .. script_file "nlb/drain.ps1"
 local IS_STARTED = STATE .. script_file "nlb/is_started.ps1"
-local STOP_OTHER = NODE .. "$node | Stop-NlbClusterNode | Out-Null"
 local AUTOSTART = NODE .. script_file "nlb/autostart.ps1"
 local FACTS = NODE .. script_file "nlb/facts.ps1"
-local ADDRESSES = script_file "nlb/addresses.ps1"
 
-local THIS_COMPUTER = ""
+local THIS_COMPUTER, ONLY_INTERFACE = "", ""
 
 -- The states in which an NLB node is not ready for a move: what each means, and what to do.
 local UNREADY = {
@@ -42,8 +40,14 @@ local function check_state(r, node)
     local state, detail = resource.status(r, node)
     if UNREADY[state] then
         return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
+    elseif detail:find "^NLB is bound to" then
+        local fix = detail:find "several" and "name the one of this group" or "correct or remove the name"
+        return false, detail, ('%s in the configuration: <set name="interface" value="%s"/> of the policy, or '
+            .. "interface= of <nlb>"):format(fix, detail:match "'([^']*)'")
+    elseif detail:find "NetworkLoadBalancingClusters" then
+        return false, detail, ("on %s: Install-WindowsFeature NLB, RSAT-NLB"):format(node.name)
     elseif state ~= "running" and state ~= "stopped" then
-        return nil, "can't say: " .. detail
+        return nil, "can't say: " .. detail, state and ("on %s: Get-NlbClusterNode"):format(node.name)
     elseif detail == "Suspended" then
         return true, "its NLB node is suspended; Baton resumes it at a start (Resume-NlbClusterNode)"
     end
@@ -54,14 +58,15 @@ end
 -- is kept here. The stop that follows ends what is still connected.
 local function drain(r, node, interface, seconds)
     local ends = now() + seconds
-    local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface)
+    local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface,
+        THIS_COMPUTER)
     while result.ok and now() < ends and resource.status(r, node) == "stopping" do
         sleep(math.max(math.min(1, ends - now()), 0.01))
     end
 end
 
 ---@class NlbOptions
----@field interface? string  of the cluster on the nodes ("WAN"): Get-NlbClusterNodeNetworkInterface
+---@field interface? string  of the cluster; needed only on a server that is in several clusters
 ---@field drain? number      minutes for open connections to end, before a healthy node is stopped (0)
 ---@field start_timeout? number  seconds
 ---@field stop_timeout? number   seconds, after the drain
@@ -72,7 +77,7 @@ end
 ---@return Resource
 function nlb.node(options)
     options = options or {}
-    local interface, drain_s = options.interface or "WAN", math.ceil((options.drain or 0) * 60)
+    local interface, drain_s = options.interface or ONLY_INTERFACE, math.ceil((options.drain or 0) * 60)
     local function command(script, effect)
         local request = powershell.request(script, interface, THIS_COMPUTER)
         request.effect = effect
@@ -143,83 +148,53 @@ function nlb.address_probe(spec)
     }
 end
 
---- Is the NLB node of `node` started, according to another node? Waits.
+--- Is the NLB node of `node` started, according to another node? `node` must have its computer's name. Waits.
 ---@param other Node
 ---@param node Node
----@param interface string
+---@param interface? string
 ---@param timeout number
 ---@return boolean? started  nil: it can't say
 ---@return string detail
 function nlb.look_from(other, node, interface, timeout)
     local fields = { timeout = timeout, asks = node.name .. ".address.up" }
-    return remote.answer(powershell.run(other, fields, IS_STARTED, interface, short(node.name)), { [3] = true },
-        { yes = "its NLB node is started", no = "its NLB node is stopped" })
+    return remote.answer(powershell.run(other, fields, IS_STARTED, interface or ONLY_INTERFACE, short(node.name)),
+        { [3] = true }, { yes = "its NLB node is started", no = "its NLB node is stopped" })
 end
 
 --- Stop `node`'s part of the cluster from another node. Waits. To see whether it stopped, use
 --- look_from.
 ---@param other Node
 ---@param node Node
----@param interface string
+---@param interface? string
 ---@param timeout number
 ---@return boolean done
 ---@return string why
 function nlb.stop_from(other, node, interface, timeout)
     local fields = { timeout = timeout, effect = node.name .. ".address.delete" }
-    local result = powershell.run(other, fields, STOP_OTHER, interface, short(node.name))
+    local result = powershell.run(other, fields, STOP, interface or ONLY_INTERFACE, short(node.name))
     return result.ok, remote.complaint(result)
 end
 
 ---@class NlbFacts  fields that the cluster does not report are nil
----@field name? string      as the cluster calls the node
+---@field computer? string  as the cluster calls the node
 ---@field mode? string      of the cluster: "MULTICAST"
----@field address? string   of the cluster
 ---@field initial? string   the node's initial host state: "Stopped"
 ---@field priority? string
----@field rules { ports: string, mode?: string }[]
+---@field vip string[][]      the cluster's addresses: { "10.9.0.100", "255.255.255.0" }
+---@field address string[][]  all addresses of its interface: { "10.9.0.1", "24" }
+---@field rule string[][]     its port rules: { "0-65535", "Single", "Both" }
 
 --- How the node's part of the cluster is set up; nil and why. Waits.
 ---@param node Node
----@param interface string
+---@param interface? string
 ---@return NlbFacts?
 ---@return string? why
 function nlb.facts(node, interface)
-    local result = powershell.run(node, { timeout = 25 }, FACTS, interface, THIS_COMPUTER)
+    local result = powershell.run(node, { timeout = 40 }, FACTS, interface or ONLY_INTERFACE, THIS_COMPUTER)
     if not result.ok then
         return remote.unanswered(result)
     end
-    local facts = { rules = {} }
-    for line in result.out:gmatch "[^\r\n]+" do
-        local key, value = line:match "^(%l+) (.-)%s*$"
-        if key == "rule" then
-            local ports, mode = value:match "^(%S+) ?(.*)$"
-            facts.rules[#facts.rules + 1] = { ports = ports, mode = mode ~= "" and mode or nil }
-        elseif key and value ~= "" then
-            facts[key] = value
-        end
-    end
-    return facts
-end
-
---- Does the cluster have all addresses of the group? For a check. Waits.
----@param node Node
----@param interface string
----@return boolean?
----@return string detail
-function nlb.has_addresses(node, interface)
-    local result = powershell.run(node, { timeout = 25 }, ADDRESSES, interface)
-    if not result.ok then
-        return remote.unanswered(result)
-    end
-    local has, missing = {}, {}
-    for ip in result.out:lower():gmatch "([%x:.]+)%S*" do
-        has[ip] = true
-    end
-    for _, one in ipairs(group.addresses) do
-        missing[#missing + 1] = not has[one.ip] and one.ip or nil
-    end
-    return #missing == 0,
-        missing[1] and "the cluster lacks " .. table.concat(missing, ", ") or ("all %d"):format(#group.addresses)
+    return powershell.parse_facts(result.out, { vip = {}, address = {}, rule = {} })
 end
 
 return nlb

@@ -51,17 +51,19 @@ end
 --- How the ports are bound. nil and why if it can't be found out. Waits.
 ---@param node Node
 ---@param ports integer[]
+---@param optional? integer[]  ports that may be closed
 ---@return Bound?
 ---@return string? why
-function bindings.ports(node, ports)
+function bindings.ports(node, ports, optional)
     local list, why = listeners(node)
     if not list then
         return nil, why
     end
     local ips, is, bound = wanted(), {}, { wrong = {} }
+    local all = table.move(ports, 1, #ports, #(optional or {}) + 1, { table.unpack(optional or {}) })
     for _, one in ipairs(list) do
         is[one.address .. " " .. one.port] = true
-        for _, port in ipairs(ports) do
+        for _, port in ipairs(all) do
             if one.port == port and not ips[one.address] then
                 bound.wrong[#bound.wrong + 1] = ("%s:%d"):format(one.address, port)
             end
@@ -102,6 +104,7 @@ end
 ---@param node Node
 ---@return boolean?
 ---@return string detail
+---@return string[]? bindings  "10.9.0.100:80:mail.example.org" each
 function bindings.sites_are_bound(node)
     local pool = type(param.pool) == "string" and param.pool or "SmarterMail" -- as the policy calls it
     local list, why = iis.bindings(node, pool)
@@ -115,7 +118,7 @@ function bindings.sites_are_bound(node)
         end
     end
     return #list > 0, #list == 0 and ("no site with the application pool %s is bound"):format(pool)
-        or table.concat(list, ", ")
+        or table.concat(list, ", "), list
 end
 
 return bindings

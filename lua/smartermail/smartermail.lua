@@ -15,6 +15,8 @@ local SETTINGS = {
     pop3_port        = settings.integer(110, 0, 65535),
     web_port         = settings.integer(80, 0, 65535),
     web_path         = "/",
+    web_host         = settings.optional "string", -- if the site is bound to a host name
+    tls_ports        = "465,993,995", -- not probed; preflight checks their bindings and the NLB rules
     shared_port      = false, -- true: another program listens on the first mail port, at another address
 
     -- SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
@@ -33,7 +35,7 @@ local SETTINGS = {
     -- For preflight, baton init and baton migrate.
     old_paths        = settings.paths(), -- prefixes besides mail_folder that became the share, comma-separated
     local_paths      = settings.paths(), -- prefixes that each server has on its own disk
-    failover_file    = settings.path(), -- failoverConfig.xml in the service folder
+    failover_file    = settings.path(), -- failoverConfig.xml in the service folder, or Settings/failoverConfig.json
     copy_deadline    = settings.number(172800, 1), -- for one pass of a copy
 }
 
@@ -56,6 +58,8 @@ end
 ---@field pop3_port integer
 ---@field web_port integer
 ---@field web_path string
+---@field web_host? string
+---@field tls_ports string|integer
 
 local PORTS = {
     { "smtp", "smtp" }, { "submission", "smtp" }, { "imap", "imap" }, { "pop3", "pop3" }, { "web", "http" },
@@ -64,6 +68,16 @@ local PORTS = {
 -- It listens on the floating address, and on no other.
 local function via()
     return group.floating and "floating" or "node"
+end
+
+-- The certificate is not verified: the next server would have the same one.
+local function web_probe(set)
+    local scheme = set.web_port == 443 and "https" or "http"
+    if set.web_host then
+        return probe.http { url = ("%s://%s:%d%s"):format(scheme, set.web_host, set.web_port, set.web_path),
+            verify = false, via = via() }
+    end
+    return probe.http { scheme = scheme, port = set.web_port, path = set.web_path, verify = false, via = via() }
 end
 
 --- Probes of what clients use, for `probes` of a resource: smtp, submission, imap, pop3, web.
@@ -75,7 +89,7 @@ function smartermail.client_probes(set)
         local name, kind = one[1], one[2]
         local port = set[name .. "_port"]
         if port > 0 then
-            probes[name] = probe[kind] { port = port, path = name == "web" and set.web_path or nil, via = via() }
+            probes[name] = name == "web" and web_probe(set) or probe[kind] { port = port, via = via() }
         end
     end
     return probes
@@ -91,6 +105,18 @@ function smartermail.mail_ports(set)
         if port > 0 and one[2] ~= "http" then
             list[#list + 1] = math.tointeger(port)
         end
+    end
+    return list
+end
+
+--- The ports of `tls_ports`.
+---@param set SmarterMailPorts
+---@return integer[]
+function smartermail.tls_ports(set)
+    local list = {}
+    for port in tostring(set.tls_ports):gmatch "[^,%s]+" do
+        list[#list + 1] = port:find "^%d+$" and tonumber(port)
+            or error(('tls_ports: %q is not a port; write them like "465, 993"'):format(port), 0)
     end
     return list
 end

@@ -21,14 +21,15 @@ local smartermail_checks = {}
 ---@field interface? string     Windows: of the cluster
 ---@field early? boolean        Linux: the service is started before the address is there
 ---@field address? Resource     Linux: the first floating address
----@field failover_file string  failoverConfig.xml on the servers
+---@field service_folder string on the servers
+---@field failover_file? string on the servers, if it is not in its usual place
 ---@field old_paths string[]    prefixes that became the share
 ---@field local_paths? string[] prefixes that each server has on its own disk
 ---@field ports integer[]       that clients use, and that must be bound to the floating address
 ---@field apart? boolean        sessions on the servers can't reach the share: nothing is asked of it
 ---@field licence_days number
 ---@field licence_until? string "2027-06-30", if no API says it
----@field api? SmarterMailApiSettings
+---@field api SmarterMailApiSettings|SmarterMailPorts
 
 -- ---- Small things ------------------------------------------------------------------------------
 
@@ -75,17 +76,34 @@ end
 
 -- ---- failoverConfig.xml ------------------------------------------------------------------------
 
+local function check_json(node, found)
+    if not found.lines then
+        return true, "not checked: this version has JSON settings, whose failover format is not documented"
+    end
+    return #found.lines == 0, #found.lines == 0 and found.path or table.concat(found.lines, "; "),
+        ("Baton does not write %s: edit it on %s when `baton init` or `baton migrate` asks you to")
+            :format(found.path, node.name)
+end
+
 local function failover(spec, add)
+    -- The text of the XML file, or a JsonFailover.
     local text_of = once(function(node)
-        return smartermail_files.failover_text(node, spec.failover_file)
+        local found, why = smartermail_files.json_failover(node, spec)
+        if found == false then
+            return smartermail_files.failover_text(node, smartermail_files.xml_path(node, spec))
+        end
+        return found, why
     end)
 
-    add { name = "failover-config", title = "failoverConfig.xml has the share and the clients' address",
-        run = seen(text_of, function(node, text)
-            local advice = ("baton init %s writes it; by hand: %s on %s"):format(group.name, spec.failover_file,
-                node.name)
+    add { name = "failover-config", title = "the failover settings have the share and the clients' address",
+        timeout = 60, run = seen(text_of, function(node, text)
+            if type(text) == "table" then
+                return check_json(node, text)
+            end
+            local path = smartermail_files.xml_path(node, spec)
+            local advice = ("baton init %s writes it; by hand: %s on %s"):format(group.name, path, node.name)
             if text == "" then
-                return false, spec.failover_file .. " is not there", advice
+                return false, path .. " is not there", advice
             end
             local lines, why = smartermail_files.differences(node, text)
             if not lines or #lines > 0 then
@@ -105,14 +123,16 @@ local function failover(spec, add)
                 local text, failed = text_of(group.nodes[i])
                 if not wanted or not text then
                     return nil, wanted and failed or why
+                elseif type(text) == "table" and type(wanted) == "table" then
+                    return true, "not needed: this version has JSON settings"
                 elseif text ~= wanted then
                     others[#others + 1] = group.nodes[i].name
                 end
             end
             return #others == 0, #others == 0 and "byte for byte"
                 or ("not as on %s: %s"):format(first.name, table.concat(others, ", ")),
-                #others > 0 and ("copy %s from %s to %s"):format(spec.failover_file, first.name,
-                    table.concat(others, ", ")) or nil
+                #others > 0 and ("copy %s from %s to %s"):format(smartermail_files.xml_path(first, spec),
+                    first.name, table.concat(others, ", ")) or nil
         end }
 end
 
@@ -221,7 +241,7 @@ local function ports(spec, add)
         .. "any other address"):format(address)
     add { name = "ports", title = "the ports are bound to the clients' address, and to no other",
         run = function(node)
-            local bound, why = bindings.ports(node, spec.ports)
+            local bound, why = bindings.ports(node, spec.ports, smartermail.tls_ports(spec.api))
             local runs, said = resource.runs(spec.mail, node)
             if not bound or runs == nil then
                 return nil, why or said
@@ -273,19 +293,83 @@ end
 
 local function rules_are_single(facts)
     local wrong = {}
-    for _, rule in ipairs(facts.rules) do
-        if not rule.mode then
-            return unsaid("FilteringMode of the port rule " .. rule.ports)
-        elseif rule.mode:lower() ~= "single" then
-            wrong[#wrong + 1] = ("%s: %s"):format(rule.ports, rule.mode)
+    for _, rule in ipairs(facts.rule) do
+        local mode = (rule[2] or ""):lower()
+        if mode == "" then
+            return unsaid("FilteringMode of the port rule " .. rule[1])
+        elseif mode == "multiple" then
+            wrong[#wrong + 1] = ("%s: %s"):format(rule[1], rule[2])
         end
     end
-    if #facts.rules == 0 then
+    if #facts.rule == 0 then
         return false, "there is none"
     elseif #wrong > 0 then
         return false, table.concat(wrong, ", ")
     end
-    return true, ("%d of them"):format(#facts.rules)
+    return true, ("%d of them"):format(#facts.rule)
+end
+
+local function client_ports(spec)
+    local list = smartermail.tls_ports(spec.api)
+    table.move(spec.ports, 1, #spec.ports, #list + 1, list)
+    list[#list + 1] = spec.api.web_port > 0 and spec.api.web_port or nil
+    table.sort(list)
+    return list
+end
+
+-- A rule may also block its ports, or be for UDP only.
+local function rules_cover(facts, wanted)
+    local missing = {}
+    for _, port in ipairs(wanted) do
+        local is_covered = false
+        for _, rule in ipairs(facts.rule) do
+            local first, last = rule[1]:match "(%d+)%-(%d+)"
+            is_covered = is_covered or port >= tonumber(first) and port <= tonumber(last)
+                and (rule[2] or ""):lower() ~= "disabled" and (rule[3] or ""):lower() ~= "udp"
+        end
+        missing[#missing + 1] = not is_covered and port or nil
+    end
+    return #missing == 0, missing[1] and "no rule passes TCP port " .. table.concat(missing, ", ")
+        or table.concat(wanted, ", ")
+end
+
+local function has_addresses(facts)
+    local has, missing = {}, {}
+    for i, vip in ipairs(facts.vip) do
+        has[i], has[vip[1]:lower()] = vip[1], true
+    end
+    for _, one in ipairs(group.addresses) do
+        missing[#missing + 1] = not has[one.ip] and one.ip or nil
+    end
+    local found = table.concat(has, ", ")
+    return #missing == 0, missing[1] and ("%s, not %s"):format(found, table.concat(missing, ", ")) or found
+end
+
+local function format_mask(prefix_length)
+    local bits = 0xFFFFFFFF << 32 - prefix_length
+    return ("%d.%d.%d.%d"):format(bits >> 24 & 255, bits >> 16 & 255, bits >> 8 & 255, bits & 255)
+end
+
+-- Each IPv4 address of the cluster must have the mask of one of the server's own addresses on that interface.
+local function masks_agree(facts)
+    local is_vip, own = {}, {}
+    for _, vip in ipairs(facts.vip) do
+        is_vip[vip[1]] = true
+    end
+    for _, address in ipairs(facts.address) do
+        if not is_vip[address[1]] and address[1]:find "^[%d.]+$" and tonumber(address[2]) then
+            local mask = format_mask(tonumber(address[2]))
+            own[1], own[mask] = own[1] or mask, true
+        end
+    end
+    for _, vip in ipairs(own[1] and facts.vip or {}) do
+        if vip[1]:find "^[%d.]+$" and not vip[2] then
+            return unsaid("SubnetMask of an address of the cluster")
+        elseif vip[1]:find "^[%d.]+$" and not own[vip[2]] then
+            return false, ("%s has the mask %s, and the server %s"):format(vip[1], vip[2], own[1])
+        end
+    end
+    return true, own[1] or "the interface has no IPv4 address of its own"
 end
 
 local function cluster(spec, add)
@@ -300,7 +384,7 @@ local function cluster(spec, add)
                 return unsaid(what)
             end
             return run(node, facts[name], ("on %s: Get-NlbClusterNode -NodeName %s | Set-NlbClusterNode "):format(
-                node.name, facts.name or node.name))
+                node.name, facts.computer or node.name))
         end) }
     end
 
@@ -308,26 +392,22 @@ local function cluster(spec, add)
         return is_multicast(mode), mode, manager(node, "Cluster Properties, Cluster Parameters; or: "
             .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
     end)
-    local correct = "Cluster IP Addresses; or correct ip= of <address> in the configuration"
-    if #group.addresses > 1 then
-        add { name = "nlb-address", title = "the cluster has all of the clients' addresses", timeout = 60,
-            run = function(node)
-                local so, detail = nlb.has_addresses(node, spec.interface)
-                return so, detail, manager(node, correct)
-            end }
-    else
-        fact("address", "the cluster's address is the clients' one", "IPAddress of the cluster", function(node, address)
-            local wanted = floating_host()
-            return address == wanted, address == wanted and address or ("%s, not %s"):format(address, tostring(wanted)),
-                manager(node, correct)
-        end)
-    end
-    add { name = "nlb-rules", title = "the port rules are Single Host", timeout = 60,
-        run = seen(facts_of, function(node, facts)
-            local so, detail = rules_are_single(facts)
-            return so, detail, manager(node, "Port Rules, Edit, Filtering Mode: Single Host; "
-                .. "or: Get-NlbClusterPortRule | Set-NlbClusterPortRule -NewMode Single")
+    local function rule(name, title, judge, advice)
+        add { name = "nlb-" .. name, title = title, timeout = 60, run = seen(facts_of, function(node, facts)
+            local so, detail = judge(facts)
+            return so, detail, manager(node, advice)
         end) }
+    end
+    local wanted = client_ports(spec)
+    rule("address", "the cluster has the clients' address", has_addresses,
+        "Cluster IP Addresses; or correct ip= of <address> in the configuration")
+    rule("mask", "the cluster's subnet mask is that of the server", masks_agree, "Cluster IP Addresses, Edit")
+    rule("rules", "the port rules are Single Host", rules_are_single,
+        "Port Rules, Edit, Filtering Mode: Single Host; or: Get-NlbClusterPortRule | Set-NlbClusterPortRule "
+        .. "-NewMode Single")
+    rule("ports", "the port rules cover the clients' ports", function(facts) return rules_cover(facts, wanted) end,
+        'Port Rules, Edit, Port range. If clients do not use a port: <set name="tls_ports" value="…"/>, or 0 for '
+        .. "smtp_port and the like")
     fact("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
         function(_, initial, set)
             return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
@@ -346,9 +426,8 @@ local LOCAL_SERVICE, MACHINE = "S-1-5-19", { ["S-1-5-18"] = true, ["S-1-5-20"] =
 local EVERYONE, AUTHENTICATED_USERS = "S-1-1-0", "S-1-5-11"
 local DOMAIN_COMPUTERS = "^S%-1%-5%-21%-.*%-515$" -- of any domain
 
-local function is_machine(one, node)
-    local machine = one.who:lower():match "\\(.*)%$$"
-    return machine == node.name:lower():match "^[^.]*" or one.sid:find(DOMAIN_COMPUTERS) ~= nil
+local function is_machine(one, computer)
+    return one.who:lower():match "\\(.*)%$$" == computer or one.sid:find(DOMAIN_COMPUTERS) ~= nil
 end
 
 -- By whose right the account may write: its own, as `is_its` says, or that of all.
@@ -365,7 +444,7 @@ local function account(node, facts)
     if not facts.account then
         return unsaid("StartName of a service")
     end
-    local who = facts.account:lower()
+    local who, computer = facts.account:lower(), (facts.computer or node.name):lower()
     local advice = ("Services, SmarterMail, Log On: an account that may write %s; give it Modify on share and "
         .. "folder"):format(group.share)
     if facts.sid == LOCAL_SERVICE then
@@ -377,16 +456,60 @@ local function account(node, facts)
     end
     local by = may_write(access, function(one)
         if who == "localsystem" or MACHINE[facts.sid] then
-            return is_machine(one, node)
+            return is_machine(one, computer)
         end
         local name = one.who:lower()
-        return one.sid == facts.sid or name == who:gsub("^%.\\", node.name:lower() .. "\\")
+        return one.sid == facts.sid or name == who:gsub("^%.\\", computer .. "\\")
     end)
     if by then
         return true, ("%s, by %s"):format(facts.account, by)
     end
     return nil, ("%s: no right of its own on %s is seen; a group may give it one"):format(facts.account, group.share),
         advice
+end
+
+-- A newer version may convert the files on the share, which an older one then can't read.
+local function versions_agree(facts_of)
+    local words, versions = {}, {}
+    for i, node in ipairs(group.nodes) do
+        local facts, why = facts_of(node)
+        if not facts then
+            return nil, ("%s: %s"):format(node.name, why)
+        elseif not facts.version then
+            return unsaid("FileVersion of the service's program")
+        end
+        words[i], versions[i] = ("%s has %s"):format(node.name, facts.version), facts.version
+    end
+    for _, version in ipairs(versions) do
+        if version ~= versions[1] then
+            return false, table.concat(words, ", "), "update the older one: see UPDATING SMARTERMAIL in "
+                .. "baton-smartermail(7)"
+        end
+    end
+    return true, versions[1]
+end
+
+-- IIS answers only for the ports and host names of the site's bindings, so the web probe must ask for one of them.
+local function site_is_bound(node, set)
+    local so, detail, list = bindings.sites_are_bound(node)
+    if not so then
+        return so, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
+            bindings.addresses())
+    end
+    local best_port, best_host
+    for _, binding in ipairs(list) do
+        local port, host = binding:match ":(%d+):([^:]*)$"
+        if set.web_port == 0 or tonumber(port) == set.web_port
+            and (host == "" or host:lower() == (set.web_host or ""):lower()) then
+            return true, detail
+        elseif not best_port or tonumber(port) == set.web_port then
+            best_port, best_host = tonumber(port), host
+        end
+    end
+    local setting = '<set name="%s" value="%s"/>'
+    return false, "the web probe asks for none of its bindings: " .. detail, "add to the group's <policy>: "
+        .. (best_host ~= "" and setting:format("web_host", best_host) or "")
+        .. (best_port ~= set.web_port and setting:format("web_port", best_port) or "")
 end
 
 local function on_windows(spec, add)
@@ -399,7 +522,7 @@ local function on_windows(spec, add)
     end
     add { name = "remoting", title = "PowerShell has what the policy needs", timeout = 60,
         run = function(node)
-            local result = windows.remoting(node)
+            local result = windows.remoting(node, spec.web ~= nil)
             local said = trimmed(result.out)
             if result.ok and said == "" then
                 return unsaid("execution policy")
@@ -412,13 +535,20 @@ local function on_windows(spec, add)
             end
             return nil, remote.complaint(result)
         end }
+    add { name = "edition", title = "Windows is not Server Core",
+        advice = "SmarterTools does not support Server Core: install Windows Server with the Desktop Experience",
+        run = function(node)
+            local result = windows.installation_type(node)
+            if not result.ok then
+                return remote.unanswered(result)
+            end
+            return not result.out:find "Core", trimmed(result.out)
+        end }
+    add { name = "version", title = "all servers have the same version of SmarterMail", on = "group", timeout = 90,
+        run = function() return versions_agree(facts_of) end }
     if spec.web and floating_host() then
         add { name = "iis", title = "the web site is bound to the clients' address", timeout = 60,
-            run = function(node)
-                local so, detail = bindings.sites_are_bound(node)
-                return so, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
-                    bindings.addresses())
-            end }
+            run = function(node) return site_is_bound(node, spec.api) end }
     end
 end
 

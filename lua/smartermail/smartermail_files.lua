@@ -1,6 +1,11 @@
---- The system files of SmarterMail: failoverConfig.xml, and those that hold paths.
+--- The system files of SmarterMail: its failover settings, and those that hold paths.
+--
+-- Up to version 16 the settings are XML, and SmarterTools describes failoverConfig.xml. Newer versions have JSON, and
+-- the format of their failover settings is not known. Baton reads such a file if it has the names of the XML elements,
+-- and never writes one.
 
 local files  = require "files"
+local json   = require "json"
 local remote = require "remote"
 
 local smartermail_files = {}
@@ -70,6 +75,89 @@ end
 function smartermail_files.failover_text(node, path)
     local text, why, missing = files.read(node, path)
     return text or missing and "" or nil, why
+end
+
+-- The members that have the names of SETTINGS, in any case and at any depth.
+local function find_settings(value, found)
+    for key, item in pairs(type(value) == "table" and value or {}) do
+        for _, name in ipairs(SETTINGS) do
+            if type(item) ~= "table" and tostring(key):lower() == name:lower() then
+                found[name] = tostring(item)
+            end
+        end
+        find_settings(item, found)
+    end
+    return found
+end
+
+-- What differs from what is wanted; nil if the file does not say whether failover is on, and where the share is.
+local function json_differences(node, text)
+    local found, wanted, lines = find_settings(json.read((text:gsub("^\xEF\xBB\xBF", ""))), {}), wanted_on(node), {}
+    if not (found.IsEnabled and found.SharedSystemFilesPath) then
+        return nil
+    end
+    local function is_below(folder)
+        folder = files.folded(node, folder) .. "/"
+        return (files.folded(node, found.SharedSystemFilesPath) .. "/"):sub(1, #folder) == folder
+    end
+    local is_right = {
+        IsEnabled = found.IsEnabled:lower() == "true",
+        SharedSystemFilesPath = is_below(wanted.SharedSystemFilesPath),
+        FailoverIPAddress = not (found.FailoverIPAddress and wanted.FailoverIPAddress)
+            or found.FailoverIPAddress == wanted.FailoverIPAddress,
+    }
+    for _, name in ipairs(SETTINGS) do
+        lines[#lines + 1] = not is_right[name] and ("%s %s → %s"):format(name, word(found[name]), word(wanted[name]))
+            or nil
+    end
+    return lines, is_right.IsEnabled and is_below(group.share)
+end
+
+--- The path of failoverConfig.xml.
+---@param node Node
+---@param spec { failover_file?: string, service_folder: string }
+---@return string
+function smartermail_files.xml_path(node, spec)
+    return spec.failover_file or files.join(node, spec.service_folder, "failoverConfig.xml")
+end
+
+---@class JsonFailover  the failover settings of a version with JSON settings
+---@field path string
+---@field lines? string[]      what differs from what is wanted; nil: there is no file that Baton can read
+---@field uses_share? boolean
+
+-- An upgrade may leave XML files behind, so domains.json decides.
+local function has_json_settings(node, spec)
+    local list, why = smartermail_files.with_paths(node, spec.service_folder)
+    local text, unread = smartermail_files.failover_text(node, smartermail_files.xml_path(node, spec))
+    if not list or not text then
+        return nil, why or unread
+    end
+    local names = table.concat(list, "\n"):lower() .. "\n"
+    return text == "" and #list > 0 and (names:find "[\\/]domains%.json\n" ~= nil or not names:find "%.xml\n")
+end
+
+--- The node's failover settings if they are JSON; false if they are XML. nil and why if that can't be read. Waits.
+---@param node Node
+---@param spec { failover_file?: string, service_folder: string }
+---@return JsonFailover|false|nil
+---@return string? why
+function smartermail_files.json_failover(node, spec)
+    if spec.failover_file and not spec.failover_file:lower():find "%.json$" then
+        return false
+    end
+    local path = spec.failover_file or files.join(node, remote.is_windows(node)
+        and files.join(node, spec.service_folder, "Settings") or spec.service_folder, "failoverConfig.json")
+    local text, why = smartermail_files.failover_text(node, path)
+    local is_json = text and (text ~= "" or spec.failover_file ~= nil)
+    if is_json == false then
+        is_json, why = has_json_settings(node, spec)
+    end
+    if not is_json then
+        return is_json, why
+    end
+    local lines, uses_share = json_differences(node, text)
+    return { path = path, lines = lines, uses_share = uses_share }
 end
 
 -- ---- Paths -----------------------------------------------------------------------------------

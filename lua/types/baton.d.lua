@@ -371,6 +371,7 @@ function hook(event) end
 ---@field advice? string   what to do if the check fails and `run` gives no advice
 ---@field on? "each"|"group"  on each node, or once without one ("each")
 ---@field timeout? number  seconds (30)
+---@field preflight_only? boolean  batond does not repeat it for the standby's readiness
 
 ---@param spec CheckSpec
 ---@return Check

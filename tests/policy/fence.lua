@@ -150,9 +150,8 @@ test("nlb: the other nodes do it, one after another", function()
     equal({ host.require "fence".nlb { interface = "WAN" }.run(node) }, { true, "exit 0" })
     local script = host.requests[2].command[3]
     equal(host.requests[2].node.name, "server03")
-    says(script, "Get-NlbClusterNode -HostName $hostName -InterfaceName 'WAN' ")
-    says(script, "$short = 'server01';")
-    says(script, "$node | Stop-NlbClusterNode")
+    says(script, "$interface = 'WAN'; $short = 'server01'")
+    says(script, "Stop-NlbClusterNode")
     equal(host.requests[2].effect, "server01.address.delete")
 end)
 

@@ -36,7 +36,7 @@ end)
 
 test("nlb: the interface goes where it belongs, whatever it is called", function()
     local start = host_with({}).require "nlb".node { interface = "WAN 'x'" }.start
-    says(start.command[3], "Start-NlbClusterNode -HostName $hostName -InterfaceName 'WAN ''x''' ")
+    says(start.command[3], "$interface = 'WAN ''x''';")
     equal(start.effect, "address.add")
 end)
 
@@ -47,11 +47,11 @@ test("nlb: connections get their minutes, whichever unit the server takes -Timeo
     resource.stop(cluster, node, 30)
     says(host.requests[1].command[3], "-Drain | ")
     equal(host.requests[2].asks, "status:address") -- the cmdlet need not have waited
-    says(host.requests[3].command[3], "-InterfaceName 'WAN' | Out-Null")
+    says(host.requests[3].command[3], "Stop-NlbClusterNode @cluster | Out-Null")
     equal({ host.requests[1].timeout, host.requests[3].timeout, cluster.stop_timeout }, { 300, 30, 330 })
     node.state, host.requests = "Degraded", {}
     resource.stop(cluster, node, 30)
-    says(host.requests[1].command[3], "-InterfaceName 'WAN' | Out-Null") -- a failover does not wait
+    says(host.requests[1].command[3], "Stop-NlbClusterNode @cluster | Out-Null") -- a failover does not wait
 end)
 
 test("nlb: preflight names a state that is neither started nor stopped", function()
@@ -75,15 +75,20 @@ test("several addresses: the ports are bound to each, and the cluster has each",
     local out
     local host = minihost.new { group = { floating = "10.9.0.100/24 fd00::100/64" },
         answer = function() return { out = out } end }
-    local bindings, nlb = host.require "bindings", host.require "nlb"
+    local bindings = host.require "bindings"
     local node = host.node("server01", { transport = "winrm" })
     out = "10.9.0.100 25\r\nfd00::100 25\r\n10.9.0.100 143\r\n"
     equal({ bindings.ports_are_bound(node, { 25 }) }, { true, "all are bound to 10.9.0.100, fd00::100" })
     equal({ bindings.ports_are_bound(node, { 25, 143 }) }, { false, "not bound to fd00::100: 143" })
-    out = "10.9.0.100\r\nFD00::100\r\n"
-    equal({ nlb.has_addresses(node, "WAN") }, { true, "all 2" })
-    out = "10.9.0.100\r\n"
-    equal({ nlb.has_addresses(node, "WAN") }, { false, "the cluster lacks fd00::100" })
+    local spec = { cluster = {}, mail = {}, ports = {}, licence_days = 1, api = { tls_ports = "", web_port = 0 } }
+    for _, one in ipairs(host.require "smartermail_checks".checks(spec)) do
+        if one.name == "nlb-address" then
+            out = "vip 10.9.0.100 255.255.255.0\r\nvip FD00::100 \r\n"
+            equal((one.run(node)), true)
+            out, host.time = "vip 10.9.0.100 255.255.255.0\r\n", host.time + 60
+            equal(select(2, one.run(node)), "10.9.0.100, not fd00::100")
+        end
+    end
 end)
 
 -- ---- The API -----------------------------------------------------------------------------------

@@ -1,12 +1,15 @@
--- Who a PowerShell is, and its login at a share. A host passes on only a login by Basic, which has the password;
--- all others reach a share by New-PSDrive alone, unless `delegated` of the share is true.
--- Tests set host.faults.not_admin, and `user` and `password` of a share.
+-- Accounts, rights, and a session's login at a share. A host passes on only a login by Basic, which has the password.
+-- All others reach a share by New-PSDrive alone, unless `delegated` of the share is true.
+-- Tests may set host.faults.not_admin, host.policy, host.language = "de", and `user`, `password` and `access` of a
+-- share.
 
-local processes = require "processes"
+local calls = require "calls"
 
 local accounts = {}
 
--- What Windows calls them itself is translated (host.language = "de"); their SIDs are the same everywhere.
+local functions, cmdlets = calls.functions, calls.cmdlets
+
+-- Windows translates the names of its own accounts, but not their SIDs.
 local KNOWN = {
     ["Everyone"] = { "S-1-1-0", de = "Jeder" },
     ["NT AUTHORITY\\Authenticated Users"] = { "S-1-5-11", de = "NT-AUTORITÄT\\Authentifizierte Benutzer" },
@@ -15,63 +18,62 @@ local KNOWN = {
     ["EXAMPLE\\Domain Computers"] = { "S-1-5-21-1-2-3-515", de = "EXAMPLE\\Domänencomputer" },
 }
 
+local RIGHTS = { FullControl = 2032127, Modify = 197055, ["Modify, Synchronize"] = 1245631, Read = 131209 }
+
 function accounts.shown(host, name)
     return KNOWN[name] and KNOWN[name][host.language] or name
 end
 
--- An NTAccount. Only services know the names LocalSystem and ".\user".
-function accounts.identity(host, name, throw)
-    local sid = "S-1-5-21-1-2-3-" .. tonumber(lab_sha256(tostring(name):lower()):sub(1, 4), 16) + 1000
-    for english, known in pairs(KNOWN) do
-        sid = (name == english or name == known.de) and known[1] or sid
-    end
-    return { text = accounts.shown(host, name), Translate = function()
-        if type(name) ~= "string" or name == "LocalSystem" or name:find "^%.\\" then
-            throw("Some or all identity references could not be translated.")
-        end
-        return { Value = sid }
-    end }
-end
-
 function accounts.may_reach(share)
-    local process = processes.current()
-    return not process or process.login == "Basic" or share.delegated or process.shares[share]
+    local session = calls.session()
+    return not session or session.login == "Basic" or share.delegated or session.shares[share]
 end
 
-function accounts.add_types(all, host)
-    all["security.principal.securityidentifier"] = { text = "System.Security.Principal.SecurityIdentifier" }
-    all["security.principal.windowsidentity"] = { GetCurrent = function()
-        return { Name = host.name:upper() .. "\\baton" }
-    end }
-    all.environment.OSVersion = { Version = "10.0.20348.0" }
-end
-
--- New-Object; nil if the class is not one of these.
-function accounts.new_object(host, class, arguments, throw)
-    if class == "Security.Principal.NTAccount" then
-        return accounts.identity(host, arguments[1], throw)
-    elseif class == "Security.Principal.WindowsPrincipal" then
-        return { IsInRole = function(_, rid) return rid == 544 and not host.faults.not_admin end }
-    elseif class == "Net.NetworkCredential" then
-        local login = processes.settable({}, "password")
-        login.get = { securepassword = function() return { secure = login.password } end }
-        return login
-    elseif class == "Management.Automation.PSCredential" then
-        return { user = arguments[1], password = arguments[2].secure }
+-- Only services know the names LocalSystem and ".\user".
+function functions.sid(_, name)
+    for english, known in pairs(KNOWN) do
+        if name == english or name == known.de then
+            return known[1]
+        end
     end
+    if not name or name == "" or name == "LocalSystem" or name:find "^%.\\" then
+        calls.fail("Some or all identity references could not be translated.")
+    end
+    return "S-1-5-21-1-2-3-" .. tonumber(lab_sha256(name:lower()):sub(1, 4), 16) + 1000
 end
 
-function accounts.new_drive(host, args, throw)
+function functions.account(host) return (host.account_domain or host.name:upper()) .. "\\baton" end
+function functions.is_in_role(host, rid) return rid == 544 and not host.faults.not_admin end
+function functions.host_name(host) return host.name end
+function functions.domain_name() return "example.org" end
+
+cmdlets["get-executionpolicy"] = function(host) calls.write(host.policy or "RemoteSigned") end
+
+cmdlets["get-acl"] = function(host, args)
+    local _, share = host.lab.share_of(args.literalpath)
+    if not share or not share.reachable then
+        calls.fail("Cannot find path because it does not exist.")
+    elseif not accounts.may_reach(share) then
+        calls.fail("Attempted to perform an unauthorized operation.")
+    end
+    local rules = {}
+    for i, one in ipairs(share.access or { { "EXAMPLE\\smartermail", "Modify, Synchronize" } }) do
+        rules[i] = calls.object("an access rule", {
+            IdentityReference = calls.account(accounts.shown(host, one[1])), FileSystemRights = RIGHTS[one[2]],
+            AccessControlType = calls.enum(one[3] or "Allow", one[3] and 1 or 0) })
+    end
+    calls.write(calls.object("a folder's rights", { Access = rules }))
+end
+
+cmdlets["new-psdrive"] = function(host, args)
     local _, share = host.lab.share_of(args.root)
-    assert(args.psprovider == "FileSystem" and args.name, "only drives of the file system are made here")
     if not share or not share.reachable or host.faults.no_share then
-        throw("The network path was not found", "componentmodel.win32exception", 53)
-    elseif args.credential.user ~= share.user or args.credential.password ~= share.password then
+        calls.throw("The network path was not found", "Win32", 53)
+    elseif args.credential[1] ~= share.user or args.credential[2] ~= share.password then
         host.lab.refused(host.name, "share")
-        throw("The user name or password is incorrect", "componentmodel.win32exception", 1326)
+        calls.throw("The user name or password is incorrect", "Win32", 1326)
     end
-    processes.current().shares[share] = true
-    return { text = args.name }
+    calls.session().shares[share] = true
 end
 
 return accounts

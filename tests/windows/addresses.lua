@@ -1,53 +1,71 @@
--- IP addresses: the cmdlets of the module NetTCPIP. A host has one interface, "WAN".
--- Tests set host.dhcp, and host.address_state for the result of duplicate address detection.
+-- IP addresses: the cmdlets of the module NetTCPIP. A host has one interface, host.nlb.interface.
+-- Tests may set host.dhcp, host.isolated, and host.address_state for the result of duplicate address
+-- detection.
 
-local powershell = require "powershell"
+local calls = require "calls"
 
 local addresses = {}
 
+local cmdlets = calls.cmdlets
+
 local STATES = { Invalid = 0, Tentative = 1, Duplicate = 2, Deprecated = 3, Preferred = 4 }
 
--- `tools`: throw, trouble and note of cmdlets.lua.
-function addresses.add_to(cmdlets, tools)
-    local function check_interface(args)
-        if args.interfacealias ~= "WAN" then
-            tools.throw("No matching MSFT_NetIPInterface objects found by CIM query.")
-        end
-    end
+--- The state of an address that was added to the host; nil if it has none such.
+function addresses.state(host, ip)
+    return host.addresses[ip]
+        and (host.address_state or host.lab.now() < (host.address_ready_at or 0) and "Tentative" or "Preferred")
+end
 
-    cmdlets["get-netipaddress"] = function(host)
-        local out, state = {}, host.address_state or "Preferred"
-        for ip, interface in pairs(host.addresses) do
-            out[#out + 1] = powershell.object("an address", { IPAddress = ip, InterfaceAlias = interface,
-                AddressState = powershell.enum(state, STATES[state]) })
-        end
-        return powershell.array(out)
+local function check_interface(host, args)
+    if args.interfacealias ~= host.nlb.interface then
+        calls.fail("No matching MSFT_NetIPInterface objects found by CIM query.")
     end
+end
 
-    cmdlets["get-netipinterface"] = function(host, args)
-        check_interface(args)
-        return powershell.object("an interface",
-            { Dhcp = host.dhcp and powershell.enum("Enabled", 1) or powershell.enum("Disabled", 0) })
-    end
+local function write_address(ip, interface, state)
+    calls.write(calls.object("an address", { IPAddress = ip, InterfaceAlias = interface, PrefixLength = 8,
+        AddressState = calls.enum(state, STATES[state]) }))
+end
 
-    cmdlets["new-netipaddress"] = function(host, args)
-        check_interface(args)
-        assert(args.policystore == "ActiveStore", "this address would come back after a reboot")
-        if host.addresses[args.ipaddress] then
-            tools.throw("Instance MSFT_NetIPAddress already exists")
-        end
-        host.addresses[args.ipaddress], host.dhcp = args.interfacealias, nil
-        tools.note(host, "address %s/%d added", args.ipaddress, args.prefixlength)
+-- Each node of a cluster has the cluster's address, also while it is stopped.
+cmdlets["get-netipaddress"] = function(host)
+    write_address(host.address, host.nlb.interface, "Preferred")
+    if host.nlb.address then
+        write_address(host.nlb.address, host.nlb.interface, "Preferred")
     end
+    for ip, interface in pairs(host.addresses) do
+        write_address(ip, interface, addresses.state(host, ip))
+    end
+end
 
-    cmdlets["remove-netipaddress"] = function(host, args)
-        assert(args.confirm == false, "Remove-NetIPAddress would ask for a confirmation")
-        if not host.addresses[args.ipaddress] then
-            tools.throw("No matching MSFT_NetIPAddress objects found by CIM query.")
-        end
-        host.addresses[args.ipaddress] = nil
-        tools.note(host, "address %s removed", args.ipaddress)
+cmdlets["get-netipinterface"] = function(host, args)
+    check_interface(host, args)
+    calls.write(calls.object("an interface",
+        { Dhcp = host.dhcp and calls.enum("Enabled", 1) or calls.enum("Disabled", 0) }))
+end
+
+cmdlets["new-netipaddress"] = function(host, args)
+    check_interface(host, args)
+    assert(args.policystore == "ActiveStore", "this address would come back after a reboot")
+    if host.addresses[args.ipaddress] then
+        calls.fail("Instance MSFT_NetIPAddress already exists")
     end
+    host.addresses[args.ipaddress], host.dhcp = args.interfacealias, nil
+    host.address_ready_at = host.lab.now() + host.delays.address_check
+    host.lab.note(host, "address %s/%d added", args.ipaddress, args.prefixlength)
+end
+
+cmdlets["remove-netipaddress"] = function(host, args)
+    assert(args.confirm == false, "Remove-NetIPAddress would ask for a confirmation")
+    if not host.addresses[args.ipaddress] then
+        calls.fail("No matching MSFT_NetIPAddress objects found by CIM query.")
+    end
+    host.addresses[args.ipaddress] = nil
+    host.lab.note(host, "address %s removed", args.ipaddress)
+end
+
+cmdlets["test-connection"] = function(host, args)
+    calls.write(not host.isolated and not args.computername:find "^127%.0%.0%.1%d%d$") -- Those are free.
 end
 
 return addresses

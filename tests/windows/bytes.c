@@ -6,20 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* (bytes) → base64 [-0, +1] */
-int bytes_to_base64(lua_State *L)
-{
-    size_t len;
-    const char *bytes = luaL_checklstring(L, 1, &len);
-    luaL_Buffer buffer;
-    char *out = luaL_buffinitsize(L, &buffer, len / 3 * 4 + 5);
-
-    luaL_pushresultsize(
-        &buffer,
-        (size_t)EVP_EncodeBlock((unsigned char *)out, (const unsigned char *)bytes, (int)len));
-    return 1;
-}
-
 /* (base64, perhaps with white space) → bytes, or nil [-0, +1] */
 int bytes_from_base64(lua_State *L)
 {

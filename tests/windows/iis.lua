@@ -1,90 +1,74 @@
 -- IIS: the cmdlets of the module WebAdministration. A server has its Default Web Site on all addresses beside
--- SmarterMail's, as every installation of IIS does.
+-- SmarterMail's, as every installation of IIS does. Tests may set host.bindings, and host.pool: the name of the pool.
 
-local powershell = require "powershell"
+local calls = require "calls"
 
 local iis = {}
 
--- Stop-WebAppPool ends before the pool's process does; until then the pool is "Stopping". That this is over is
--- seen when somebody asks.
-local STOPS_IN = 0.1
+local cmdlets = calls.cmdlets
 
-local function seconds()
-    return lab_ticks() / 10000000
+-- Stop-WebAppPool ends before the pool's process does; until then the pool is "Stopping".
+function iis.settle(host)
+    for name, state in pairs(host.pools) do
+        host.pools[name] = state == "Stopping" and host.lab.now() >= host.stops_at and "Stopped" or state
+    end
 end
 
-local function settle(host, name)
-    if host.pools[name] == "Stopping" and seconds() >= host.stops_at then
-        host.pools[name] = "Stopped"
+function iis.boot(host)
+    for name in pairs(host.pools) do
+        host.pools[name] = "Started"
     end
+end
+
+--- The bindings of SmarterMail's site, as "ADDRESS:PORT:HOST".
+function iis.bindings(host)
+    return host.bindings or { (host.nlb.address or "*") .. ":80:" }
 end
 
 local function sites(host)
+    local pool = next(host.pools)
     return {
-        { "Default Web Site", "DefaultAppPool", { "*:80:" } },
-        { "SmarterMail", "SmarterMail", host.bindings or { host.nlb.address .. ":80:" } },
+        { name = "Default Web Site", pool = "DefaultAppPool", path = "%SystemDrive%\\inetpub\\wwwroot", "*:80:" },
+        pool and { name = host.site or "SmarterMail", pool = pool,
+            path = "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\MRS", table.unpack(iis.bindings(host)) },
     }
 end
 
--- `tools`: throw, trouble and note of cmdlets.lua.
-function iis.add_to(cmdlets, tools)
-    local throw = tools.throw
+local function state_of(host, args)
+    return host.pools[args.name]
+        or calls.fail("Cannot find path 'IIS:\\AppPools\\%s' because it does not exist.", args.name)
+end
 
-    local function pool_of(host, args)
-        local name = args.name or args[1]
-        if not host.pools[name] then
-            throw("Cannot find path 'IIS:\\AppPools\\%s' because it does not exist.", name)
+local function change(host, args, wanted, state)
+    if state_of(host, args) == wanted then
+        calls.fail("The application pool is already in the %s state.", wanted:lower())
+    elseif state_of(host, args) == "Stopping" then
+        calls.fail("The service cannot accept control messages at this time. (Exception from HRESULT: 0x80070425)")
+    end
+    host.pools[args.name], host.stops_at = state, host.lab.now() + host.delays.pool_stop
+    host.lab.note(host, "pool %s %s", args.name, wanted)
+end
+
+cmdlets["start-webapppool"] = function(host, args) change(host, args, "Started", "Started") end
+cmdlets["stop-webapppool"] = function(host, args) change(host, args, "Stopped", "Stopping") end
+
+cmdlets["get-webapppoolstate"] = function(host, args)
+    calls.write(calls.object("a pool's state", { Value = state_of(host, args) }))
+end
+
+cmdlets["get-website"] = function(host)
+    for _, site in ipairs(sites(host)) do
+        calls.write(calls.object("a web site",
+            { name = site.name, applicationPool = site.pool, physicalPath = site.path }))
+    end
+end
+
+cmdlets["get-webbinding"] = function(host, args)
+    for _, site in ipairs(sites(host)) do
+        for _, binding in ipairs(site.name == args.name and site or {}) do
+            calls.write(calls.object("a binding",
+                { protocol = binding:find ":443:" and "https" or "http", bindingInformation = binding }))
         end
-        settle(host, name)
-        return host.pools[name], name
-    end
-
-    cmdlets["get-webapppoolstate"] = function(host, args)
-        return powershell.object("a pool's state", { Value = (pool_of(host, args)) })
-    end
-
-    local function may_change(state, wanted)
-        if state == wanted then
-            throw("The application pool is already in the %s state.", wanted:lower())
-        elseif state == "Stopping" then
-            throw("The service cannot accept control messages at this time. (Exception from HRESULT: 0x80070425)")
-        end
-    end
-
-    cmdlets["start-webapppool"] = function(host, args)
-        local state, name = pool_of(host, args)
-        tools.trouble(host, "start-webapppool")
-        may_change(state, "Started")
-        host.pools[name] = "Started"
-        tools.note(host, "pool %s Started", name)
-    end
-
-    cmdlets["stop-webapppool"] = function(host, args)
-        local state, name = pool_of(host, args)
-        tools.trouble(host, "stop-webapppool")
-        may_change(state, "Stopped")
-        host.pools[name], host.stops_at = "Stopping", seconds() + (host.pool_stops_in or STOPS_IN)
-        tools.note(host, "pool %s Stopped", name)
-    end
-
-    cmdlets["get-website"] = function(host)
-        local out = {}
-        for i, site in ipairs(sites(host)) do
-            out[i] = powershell.object("a web site", { name = site[1], id = i, serverAutoStart = true,
-                state = "Started", applicationPool = site[2], enabledProtocols = "http", physicalPath = "C:\\inetpub" })
-        end
-        return powershell.array(out)
-    end
-
-    cmdlets["get-webbinding"] = function(host, args)
-        local out, name = {}, args.name or args[1]
-        for _, site in ipairs(sites(host)) do
-            for _, binding in ipairs((not name or site[1]:lower() == name:lower()) and site[3] or {}) do
-                out[#out + 1] = powershell.object("a binding", { protocol = "http", bindingInformation = binding,
-                    sslFlags = 0 })
-            end
-        end
-        return powershell.array(out)
     end
 end
 

@@ -1,32 +1,46 @@
 -- The kinds of resource for Windows against the modelled server01.
--- Usage: kinds.lua WINDOWS_LAB SHELL_PORT CONTROL_PORT WORK_DIRECTORY; see tests/live/windows/resource-kinds.sh.
+-- Usage: kinds.lua CONTROL_PORT WORK_DIRECTORY; see tests/live/windows/resource-kinds.sh.
 
 package.path = arg[0]:match "^(.*)/[^/]*/[^/]*$" .. "/policy/?.lua;" .. package.path
 arg[0] = arg[0]:gsub("/windows/[^/]*$", "/policy/x.lua") -- where minihost looks for the tree
 local minihost = require "minihost"
 local equal, says = minihost.equal, minihost.says
-local program, shell_port, control_port, work = table.unpack(arg)
+local control_port, work = table.unpack(arg)
 
-local function run(line)
-    local pipe = io.popen(("%s 2>'%s/errors'"):format(line, work))
-    local out = pipe:read "a"
-    return { out = out, code = select(3, pipe:close()), err = minihost.slurp(work .. "/errors") }
+-- The streams of a node.ps1 on that host.
+local requests, out, err = io.open(work .. "/requests", "w"), io.open(work .. "/out"), io.open(work .. "/err")
+
+local function read_answer(stream)
+    local text = ""
+    for line in stream:lines "L" do
+        local last, code = line:match "^(.*)#baton:%d+ end %S+ (%-?%d+)"
+        if code then
+            return (text .. last):gsub("^#baton:[^\n]*\n", ""), tonumber(code)
+        end
+        text = text .. line
+    end
+    error "the PowerShell has ended"
+end
+
+local function run(request)
+    local text = (" 1 run mail@server01 0 0 0 %d 60000 100 0\nscript %s\nend\n")
+        :format(1 << 50, request.command[3]:gsub("\n", "\n+"))
+    requests:write(("%08d"):format(#text), text):flush()
+    local printed, code = read_answer(out)
+    return { out = printed, code = code, err = read_answer(err) }
 end
 
 -- Runs Lua in the model, where `host` is server01 and `mail` its MailService.
 local function model(chunk)
     assert(io.open(work .. "/chunk", "w")):write("local host = lab.server01 local mail = host.services.MailService ",
         chunk):close()
-    return (run(("curl -sS --max-time 5 http://127.0.0.1:%s/ --data-binary '@%s/chunk'"):format(control_port, work))
-        .out:gsub("\n$", ""))
+    local curl <close> = io.popen(("curl -sS 127.0.0.1:%s --data-binary '@%s/chunk'"):format(control_port, work))
+    return curl:read "l"
 end
 
--- The session ends with its stdin, so that is a FIFO.
-assert(os.execute(("mkfifo '%s/open'"):format(work)))
-local host = minihost.new { group = { floating = "10.9.0.100/24", interface = "WAN" }, answer = function(request)
-    return run(("SSH_ORIGINAL_COMMAND='powershell -EncodedCommand %s' timeout 20 '%s' --shell 127.0.0.1:%s <>'%s/open'")
-        :format(minihost.to_base64(request.command[3]:gsub(".", "%0\0")), program, shell_port, work))
-end }
+read_answer(out)
+read_answer(err)
+local host = minihost.new { group = { floating = "10.9.0.100/24", interface = "WAN" }, answer = run }
 local node = host.node("server01", { transport = "winrm" })
 local resource, windows = host.require "resource", host.require "windows"
 local service, address = windows.service { "MailService" }, windows.address(host.group.addresses[1])
@@ -34,6 +48,7 @@ local pool, cluster = host.require "iis".pool { "SmarterMail" }, host.require "n
 
 local function test(name, f)
     model [[host.faults, host.events, host.ports, host.addresses, host.dhcp, host.address_state = {}, {}, {}, {}
+        host.nlb.interface, host.nlb.second_cluster, host.nlb.name = "WAN", nil, "server01"
         host.services = { MailService = { status = "Running", start = "Manual", display = "SmarterMail" } }
         host.pools.SmarterMail, host.nlb.state, lab.log = "Started", "Started", {}]]
     function host.on_sleep() error "a wait that the test does not expect" end
@@ -142,7 +157,7 @@ test("service: one that is not installed is stopped, and its start says so", fun
 end)
 
 test("pool: its stop is not awaited, and a start waits for that stop", function()
-    model "host.pool_stops_in = 3600"
+    model "host.delays.pool_stop = 3600"
     does("stop", pool)
     does("stop", pool)
     is(pool, "stopping")
@@ -160,6 +175,25 @@ test("nlb: each state of the node is a state of the resource, and a suspended no
     model "host.nlb.state = 'Suspended'"
     does("start", cluster)
     does("stop", cluster)
+end)
+
+test("nlb: the node is found under any of its names and interfaces, and not confused with another cluster's", function()
+    for _, name in ipairs { "SERVER01", "server01.example.org", "server01.other.test" } do
+        model(("host.nlb.name, host.nlb.interface = %q, 'Ethernet0'"):format(name))
+        is(cluster, "running")
+    end
+    is(host.require "nlb".node { interface = "WAN" }, "unknown", "bound to the interface 'Ethernet0', not to 'WAN'")
+    model "host.nlb.second_cluster = 'DMZ'"
+    fails("stop", cluster, "several interfaces: 'Ethernet0', 'DMZ'")
+    does("stop", host.require "nlb".node { interface = "Ethernet0" })
+end)
+
+test("nlb: another node can stop it", function()
+    local nlb, other = host.require "nlb", { name = "server02" }
+    model "lab.server02.nlb.state = 'Started'"
+    equal(nlb.look_from(node, other, nil, 5), true)
+    equal(nlb.stop_from(node, other, nil, 5), true)
+    equal(model "return host.nlb.state .. lab.server02.nlb.state", "StartedStopped")
 end)
 
 test("address: it runs once duplicate address detection has passed", function()
@@ -200,7 +234,7 @@ test("status: a reboot changes the node's line, and a step of the clock does not
     says(before, "1 running: ")
     model "host.clock = 3600"
     equal(boot(), before)
-    model "lab.restart(host)"
+    model "host.booted = host.booted + 1"
     equal(boot() ~= before, true)
 end)
 

@@ -1,13 +1,14 @@
-/* windows_lab: a WinRM server with a small model of Windows hosts, for tests.
+/* windows_lab: modelled Windows hosts, for tests and the demo. Scripts run in a real PowerShell.
  *
- *   main.c     command line, listeners, the control
- *   wsman.c    the protocol, from the host's side: shells, commands, their streams
- *   negotiate.c  who logs in by Kerberos or NTLM, and the encryption by that
- *   ssh.c      the shell that an sshd starts, as if it ran on a host
- *   process.c  one command that runs: a coroutine in Lua
- *   tree.c     PowerShell parsed by tree-sitter, as Lua tables
- *   bytes.c    base64 and sums
- *   *.lua      what the hosts are and do
+ *   main.c       command line, listeners, the control port
+ *   wsman.c      WinRM, from the host's side: shells, commands, their streams
+ *   negotiate.c  logins by Kerberos and NTLM, and their encryption
+ *   ssh.c        the shell that an sshd starts, as if it ran on a host
+ *   process.c    a command that runs
+ *   clients.c    the ports of the hosts' services
+ *   bytes.c      base64 and hashes
+ *   stand-ins/   the cmdlets and .NET types that only Windows has; they call the model
+ *   *.lua        the model: services, NLB, IIS, disks and shares, with their times
  *
  * It shares no code with Baton's client: what it understands was written after MS-WSMV and
  * recordings of real hosts, and an independent client is tried on it, too.
@@ -80,13 +81,14 @@ void process_input(struct process *process, const char *text, size_t len, bool e
 char *process_take(struct process *process, int stream, size_t max, size_t *len);
 bool process_has_output(const struct process *process);
 bool process_ended(const struct process *process, long long *code);
-void process_open(lua_State *L); /* lab_write, lab_sleep, lab_read for coroutines */
+/* Run a scheduled task: it belongs to no login. */
+void process_start_task(struct host *host, const char *line);
 
-/* ---- tree.c ---- */
-int tree_parse(lua_State *L); /* (script) → tree, or nil and what is wrong where */
+/* ---- clients.c ---- */
+/* Open or close "ADDRESS:PORT". False if it can't be opened. */
+bool clients_set_port(struct lab *lab, const char *place, bool is_open);
 
 /* ---- bytes.c ---- */
-int bytes_to_base64(lua_State *L);
 int bytes_from_base64(lua_State *L);
 int bytes_sha256(lua_State *L);
 
@@ -94,5 +96,7 @@ int bytes_sha256(lua_State *L);
 void lab_tell(const struct host *host, const char *name, const char *text);
 /* Call lab[name](...): the arguments are the top `nargs`; false: an error, which is on the top. */
 bool lab_call(lua_State *L, const char *name, int nargs, int nresults);
+/* Likewise, but an error ends the lab. */
+void lab_must_call(lua_State *L, const char *name, int nargs, int nresults);
 
 #endif

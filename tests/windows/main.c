@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #define HOSTS_MAX 4
+#define TICK_US   50000
 
 static struct lab lab;
 static struct host hosts[HOSTS_MAX];
@@ -39,13 +40,18 @@ bool lab_call(lua_State *L, const char *name, int nargs, int nresults)
     return lua_pcall(L, nargs, nresults, 0) == LUA_OK;
 }
 
+void lab_must_call(lua_State *L, const char *name, int nargs, int nresults)
+{
+    if (!lab_call(L, name, nargs, nresults)) {
+        die(lua_tostring(L, -1));
+    }
+}
+
 void lab_tell(const struct host *host, const char *name, const char *text)
 {
     lua_pushstring(lab.L, host->name);
     lua_pushstring(lab.L, text);
-    if (!lab_call(lab.L, name, 2, 0)) {
-        die(lua_tostring(lab.L, -1));
-    }
+    lab_must_call(lab.L, name, 2, 0);
 }
 
 static struct host *host_named(const char *name)
@@ -91,6 +97,27 @@ static int lab_lose(lua_State *L)
     return 0;
 }
 
+/* lab_kill(pid): with its children */
+static int lab_kill(lua_State *L)
+{
+    kill(-(pid_t)luaL_checkinteger(L, 1), SIGKILL);
+    return 0;
+}
+
+/* lab_start_task(host, line) */
+static int lab_start_task(lua_State *L)
+{
+    process_start_task(host_named(luaL_checkstring(L, 1)), luaL_checkstring(L, 2));
+    return 0;
+}
+
+/* lab_set_port("ADDRESS:PORT", is_open): whether that has worked */
+static int lab_set_port(lua_State *L)
+{
+    lua_pushboolean(L, clients_set_port(&lab, luaL_checkstring(L, 1), lua_toboolean(L, 2)));
+    return 1;
+}
+
 static void load_lua(void)
 {
     lua_State *L = luaL_newstate();
@@ -98,14 +125,14 @@ static void load_lua(void)
 
     lua_gc(L, LUA_GCGEN, 0, 0);
     luaL_openlibs(L);
-    lua_register(L, "lab_parse", tree_parse);
     lua_register(L, "lab_counts", lab_counts);
     lua_register(L, "lab_lose", lab_lose);
     lua_register(L, "lab_ticks", lab_ticks);
-    lua_register(L, "lab_base64", bytes_to_base64);
     lua_register(L, "lab_unbase64", bytes_from_base64);
     lua_register(L, "lab_sha256", bytes_sha256);
-    process_open(L);
+    lua_register(L, "lab_kill", lab_kill);
+    lua_register(L, "lab_start_task", lab_start_task);
+    lua_register(L, "lab_set_port", lab_set_port);
     lab.L = L;
     snprintf(path, sizeof path, "%s/?.lua", WINDOWS_DIR);
     lua_getglobal(L, "package");
@@ -142,7 +169,7 @@ static SSL_CTX *tls_context(const char *cert, const char *key)
 }
 
 /* "10.0.0.1:5986"; says what it got. */
-static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tls)
+static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tls, int *port)
 {
     struct evhttp *http = evhttp_new(lab.base);
     const char *colon = strrchr(place, ':');
@@ -150,7 +177,7 @@ static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tl
     struct sockaddr_in address = {0};
     socklen_t len = sizeof address;
     char ip[64] = "", text[64];
-    int port = 0, yes = 1;
+    int yes = 1;
 
     if (colon == NULL) {
         die("a place is ADDRESS:PORT");
@@ -170,10 +197,10 @@ static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tl
         evhttp_set_bevcb(http, tls_bev, tls);
     }
     evhttp_set_allowed_methods(http, EVHTTP_REQ_POST);
-    evhttp_set_max_body_size(http, 4 << 20);
+    evhttp_set_max_body_size(http, 16 << 20);
     evutil_inet_ntop(AF_INET, &address.sin_addr, text, (ev_uint32_t)sizeof text);
-    port = ntohs(address.sin_port);
-    printf("%s %s %d\n", name, text, port);
+    *port = ntohs(address.sin_port);
+    printf("%s %s %d\n", name, text, *port);
     return http;
 }
 
@@ -187,10 +214,13 @@ static void on_control(struct evhttp_request *request, void *arg)
     bool good =
         luaL_loadbuffer(L, (const char *)evbuffer_pullup(body, -1), len, "=control") == LUA_OK &&
         lua_pcall(L, 0, 1, 0) == LUA_OK;
+    const char *text = luaL_tolstring(L, -1, &len);
 
     (void)arg;
-    evbuffer_add_printf(out, "%s\n", luaL_tolstring(L, -1, NULL));
+    evbuffer_add(out, text, len);
+    evbuffer_add(out, "\n", 1);
     lua_settop(L, 0);
+    lab_must_call(L, "tick", 0, 0);
     evhttp_send_reply(request, good ? 200 : 500, good ? "OK" : "Error", out);
     evbuffer_free(out);
 }
@@ -205,6 +235,14 @@ static void on_end(evutil_socket_t fd, short what, void *arg)
     if ((what & EV_SIGNAL) != 0 || read(fd, &byte, 1) <= 0) {
         event_base_loopbreak(lab.base);
     }
+}
+
+static void on_tick(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    (void)arg;
+    lab_must_call(lab.L, "tick", 0, 0);
 }
 
 static char *read_password(const char *file)
@@ -229,13 +267,15 @@ static void open_way(int option, char *text, SSL_CTX *tls)
     struct sockaddr_in address = {.sin_family = AF_INET};
     socklen_t len = sizeof address;
     struct evconnlistener *listener;
+    int port;
 
     if ((place == NULL && option != 's') || (option == 'h' && tls == NULL)) {
         die("a way is NAME=ADDRESS:PORT, and --host needs --cert and --key");
     }
     if (option != 's') {
         snprintf(said, sizeof said, "%s%s", name, option == 'h' ? "" : "/http");
-        evhttp_set_gencb(listen_on(said, place, option == 'h' ? tls : NULL), wsman_request, host);
+        evhttp_set_gencb(
+            listen_on(said, place, option == 'h' ? tls : NULL, &port), wsman_request, host);
         return;
     }
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -246,47 +286,16 @@ static void open_way(int option, char *text, SSL_CTX *tls)
     printf("%s/ssh 127.0.0.1 %d\n", name, ntohs(address.sin_port));
 }
 
-/* --parse FILE…: does each file hold PowerShell? */
-static int parse_files(char **file, int count)
+/* The stand-ins call the model at this port too. */
+static void open_control(const char *place)
 {
-    int failed = 0;
+    int port;
 
-    for (int i = 0; i < count; i++) {
-        lua_getglobal(lab.L, "lab_parse");
-        lua_getglobal(lab.L, "lab");
-        lua_getfield(lab.L, -1, "slurp");
-        lua_remove(lab.L, -2);
-        lua_pushstring(lab.L, file[i]);
-        lua_call(lab.L, 1, 1);
-        lua_call(lab.L, 1, 2);
-        if (lua_isnil(lab.L, -2)) {
-            printf("%s: %s\n", file[i], lua_tostring(lab.L, -1));
-            failed = 1;
-        }
-        lua_settop(lab.L, 0);
-    }
-    return failed;
-}
-
-static int to_stdout(lua_State *L)
-{
-    fputs(luaL_checkstring(L, 2), strcmp(luaL_checkstring(L, 1), "err") == 0 ? stderr : stdout);
-    return 0;
-}
-
-/* --run FILE: the script, on a host of its own. */
-static int run_file(const char *file)
-{
-    lua_State *L = lab.L;
-    long long code;
-
-    lua_register(L, "lab_write", to_stdout);
-    lua_pushstring(L, file);
-    if (!lab_call(L, "run_file", 1, 1)) {
-        die(lua_tostring(L, -1));
-    }
-    code = lua_tointeger(L, -1);
-    return (int)code;
+    evhttp_set_gencb(listen_on("control", place, NULL, &port), on_control, NULL);
+    lua_pushinteger(lab.L, port);
+    lua_pushstring(lab.L, PWSH);
+    lua_pushstring(lab.L, STAND_INS);
+    lab_must_call(lab.L, "set_up", 3, 0);
 }
 
 int main(int argc, char **argv)
@@ -296,13 +305,11 @@ int main(int argc, char **argv)
         {"user", required_argument, NULL, 'u'},  {"password-file", required_argument, NULL, 'p'},
         {"host", required_argument, NULL, 'h'},  {"control", required_argument, NULL, 'C'},
         {"http", required_argument, NULL, 'P'},  {"ssh", required_argument, NULL, 's'},
-        {"shell", required_argument, NULL, 'S'}, {"parse", no_argument, NULL, 'x'},
-        {"run", required_argument, NULL, 'r'},   {NULL, 0, NULL, 0},
+        {"shell", required_argument, NULL, 'S'}, {NULL, 0, NULL, 0},
     };
-    const char *cert = NULL, *key = NULL, *control = NULL, *run = NULL;
+    const char *cert = NULL, *key = NULL, *control = "127.0.0.1:0";
     char *way[3 * HOSTS_MAX];
     int kind[3 * HOSTS_MAX], n_ways = 0;
-    bool parse = false;
     SSL_CTX *tls;
     int option;
 
@@ -334,24 +341,12 @@ int main(int argc, char **argv)
         case 'C':
             control = optarg;
             break;
-        case 'x':
-            parse = true;
-            break;
-        case 'r':
-            run = optarg;
-            break;
         default:
             die("see main.c for the options");
         }
     }
     signal(SIGPIPE, SIG_IGN);
     load_lua();
-    if (run != NULL) {
-        return run_file(run);
-    }
-    if (parse) {
-        return parse_files(argv + optind, argc - optind);
-    }
     if (lab.user == NULL || lab.password == NULL) {
         die("--user and --password-file are needed");
     }
@@ -361,13 +356,13 @@ int main(int argc, char **argv)
     for (int i = 0; i < n_ways; i++) {
         open_way(kind[i], way[i], tls);
     }
-    if (control != NULL) {
-        evhttp_set_gencb(listen_on("control", control, NULL), on_control, NULL);
-    }
+    open_control(control);
+    event_add(event_new(lab.base, -1, EV_PERSIST, on_tick, NULL), &(struct timeval){0, TICK_US});
     event_add(event_new(lab.base, STDIN_FILENO, EV_READ | EV_PERSIST, on_end, NULL), NULL);
     event_add(event_new(lab.base, SIGTERM, EV_SIGNAL, on_end, NULL), NULL);
     printf("ready\n");
     fflush(stdout);
     event_base_dispatch(lab.base);
+    lab_must_call(lab.L, "tear_down", 0, 0);
     return 0;
 }

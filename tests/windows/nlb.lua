@@ -1,160 +1,162 @@
 -- Network Load Balancing: the cmdlets of the module NetworkLoadBalancingClusters. Objects have the properties
--- that Microsoft's reference lists with `Format-List *`. What the table's heading calls Mode or HostID is no
--- property of that name, and a script that reads one gets nothing for it on a real host.
+-- that Microsoft's reference lists with `Format-List *`; a table's headings, such as Mode or HostID, are none.
+--
+-- Tests may set the fields of host.nlb (see lab.add_host), and:
+--   address = nil       the server has no NLB
+--   second_cluster      the interface of another cluster on this server
+--   own_numbers         NodeStatusCode has other numbers than MicrosoftNLB_Node; whether it has is not known
+--   connections_s       how long a drain takes; drain_returns: its cmdlet does not wait
 
-local powershell = require "powershell"
+local calls = require "calls"
 
 local nlb = {}
 
--- A State is an object. Its text may be translated (host.language); its NodeStatusCode is an enumeration. Whether that
--- has the numbers of MicrosoftNLB_Node is not known, so host.nlb.own_numbers gives it others.
+local cmdlets = calls.cmdlets
+
 local CODES = { Stopped = 1005, Converging = 1006, Converged = 1007, Default = 1008, Draining = 1009, Suspended = 1013,
     Misconfigured = 1003 }
 local GERMAN = { Stopped = "Beendet", Converged = "Zusammengeführt", Default = "Zusammengeführt(Standard)" }
 
-local function state_of(host, asker)
+local function set_state(host, state)
+    host.nlb.converges_at = nil
+    if host.nlb.state ~= state then
+        host.nlb.state = state
+        host.lab.note(host, "nlb %s", state)
+    end
+end
+
+function nlb.settle(host)
+    if host.nlb.state == "Converging" and host.lab.now() >= (host.nlb.converges_at or math.huge) then
+        set_state(host, "Started")
+    end
+end
+
+function nlb.boot(host)
+    host.nlb.state = host.nlb.initial
+end
+
+-- The text of a state may be translated, but its NodeStatusCode is not.
+local function write_node(host, asker, interface)
     local name = host.nlb.state ~= "Started" and host.nlb.state or host.nlb.priority == 1 and "Default" or "Converged"
-    return powershell.object("an NLB node's state", {
-        text = asker.language == "de" and (GERMAN[name] or "Anders")
-            or name == "Default" and "Converged(default)" or name,
-        NodeStatusCode = powershell.enum(name, CODES[name] - (asker.nlb.own_numbers and 1000 or 0)),
-    })
+    local text = asker.language == "de" and (GERMAN[name] or "Anders")
+        or name == "Default" and "Converged(default)" or name
+    calls.write(calls.object("an NLB node", {
+        Name = host.nlb.name, InterfaceName = interface, HostPriority = host.nlb.priority,
+        InitialHostState = host.nlb.initial,
+        State = calls.object("an NLB node's state",
+            { NodeStatusCode = calls.enum(name, CODES[name] - (asker.nlb.own_numbers and 1000 or 0)) }, text),
+    }))
 end
 
--- Added by their full names or by short ones, as whoever set the cluster up typed them.
-local function listed(host)
-    return host.nlb.name or host.name
+-- The cmdlets reach other servers by RPC, and wait for one that is off.
+local function reach(host, other)
+    if other ~= host and other.faults.down then
+        calls.sleep(host.delays.rpc_timeout)
+        calls.fail("The RPC server is unavailable.")
+    end
 end
 
-local function node_object(host, asker)
-    return powershell.object("an NLB node", {
-        Cluster = "mail", Name = listed(host), InterfaceName = host.nlb.interface, Host = "",
-        State = state_of(host, asker or host),
-        HostPriority = host.nlb.priority, AdapterGuid = "{}", InitialHostState = host.nlb.initial,
-        PersistSuspendOnReboot = false, MaskSourceMac = true, FilterIcmp = 0, GreDescriptorTimeout = 10,
-    })
-end
-
-local function find(host, name)
+-- The server of -HostName, and the interfaces of the clusters that the cmdlet is about.
+local function find_target(host, args)
+    local name = (args.hostname or host.name):lower()
     for _, other in pairs(host.lab.hosts) do
-        if listed(other):lower() == name:lower() then
-            return other
+        if other.name == name:match "^[^.]*" or other.address == name then
+            local interfaces = {}
+            reach(host, other)
+            for _, one in ipairs { other.nlb.interface, other.nlb.second_cluster } do
+                interfaces[#interfaces + 1] = (args.interfacename or one):lower() == one:lower() and one or nil
+            end
+            if not interfaces[1] then
+                calls.fail("The specified network interface %s was not found.", args.interfacename)
+            end
+            return other, interfaces
         end
+    end
+    calls.fail("The host %s can't be reached.", name)
+end
+
+-- -NodeName must be the name under which the node was added.
+cmdlets["get-nlbclusternode"] = function(host, args)
+    local _, interfaces = find_target(host, args)
+    local is_found = false
+    for _, other in ipairs(host.lab.list) do
+        if other.nlb.address and (args.nodename or other.nlb.name):lower() == other.nlb.name:lower() then
+            reach(host, other)
+            for _, interface in ipairs(interfaces) do
+                write_node(other, host, interface)
+            end
+            is_found = true
+        end
+    end
+    if not is_found then
+        calls.fail("There is no node %s in the cluster.", args.nodename)
     end
 end
 
--- `tools`: throw, trouble and note of cmdlets.lua.
-function nlb.add_to(cmdlets, tools)
-    local throw, note = tools.throw, tools.note
+local function find_node(host, args, cmdlet)
+    local node, interfaces = find_target(host, args)
+    assert(#interfaces == 1, "this would change the node of another cluster too")
+    if node ~= host then
+        calls.apply_fault(node, cmdlet)
+    end
+    return node
+end
 
-    local function asked_host(host, args)
-        local name = args.hostname or "."
-        for key, other in pairs(host.lab.hosts) do
-            if name == "." and other == host or key:lower() == name:lower():match "^[^.]*" then
-                if (args.interfacename or other.nlb.interface):lower() ~= other.nlb.interface:lower() then
-                    throw("The specified network interface %s was not found.", args.interfacename)
-                elseif other ~= host and other.faults.down then
-                    throw("The RPC server is unavailable.")
-                end
-                return other
-            end
+-- A suspended node ignores all but a query and Resume-NlbClusterNode.
+cmdlets["start-nlbclusternode"] = function(host, args)
+    local node = find_node(host, args, "start-nlbclusternode")
+    if node.nlb.state == "Stopped" or node.nlb.state == "Draining" then
+        node.nlb.state, node.nlb.converges_at = "Converging", host.lab.now() + node.delays.convergence
+        nlb.settle(node)
+    end
+end
+
+cmdlets["stop-nlbclusternode"] = function(host, args)
+    local node = find_node(host, args, "stop-nlbclusternode")
+    if node.nlb.state == "Suspended" or node.nlb.state == "Stopped" then
+        return
+    elseif args.drain then
+        set_state(node, "Draining")
+        if node.nlb.drain_returns then
+            return
         end
-        throw("The host %s can't be reached.", name)
+        calls.sleep(node.nlb.connections_s or 0)
     end
+    set_state(node, "Stopped")
+end
 
-    cmdlets["get-nlbclusternode"] = function(host, args)
-        tools.trouble(host, "get-nlbclusternode")
-        local from, out = asked_host(host, args), {}
-        for _, other in pairs(host.lab.hosts) do
-            if not other.faults.down and (not args.nodename or args.nodename:lower() == listed(other):lower()) then
-                out[#out + 1] = node_object(other, host)
-            end
-        end
-        table.sort(out, function(a, b) return a.Name < b.Name end)
-        if #out == 0 then
-            throw("There is no node %s in the cluster of %s.", args.nodename, from.name)
-        end
-        return powershell.array(out)
+cmdlets["resume-nlbclusternode"] = function(host, args)
+    local node = find_node(host, args, "resume-nlbclusternode")
+    if node.nlb.state == "Suspended" then
+        set_state(node, "Stopped")
     end
+end
 
-    local function target(host, args, input)
-        return input[1] and find(host, input[1].Name) or asked_host(host, args)
+cmdlets["get-nlbcluster"] = function(host, args)
+    local node, interfaces = find_target(host, args)
+    for _, interface in ipairs(interfaces) do
+        calls.write(calls.object("an NLB cluster", { Name = "mail", OperationMode = node.nlb.mode,
+            IPAddress = interface == node.nlb.interface and node.nlb.address or "127.0.0.200" }))
     end
+end
 
-    local function set_node(node, state)
-        if node.nlb.state ~= state then
-            node.nlb.state = state
-            note(node, "nlb %s", state)
-        end
-        return node_object(node)
+cmdlets["get-nlbclustervip"] = function(host, args)
+    local node, interfaces = find_target(host, args)
+    for _, address in ipairs(interfaces[1] == node.nlb.interface and { node.nlb.address, node.nlb.second_address }
+        or { "127.0.0.200" }) do
+        calls.write(calls.object("an address of the cluster", { IPAddress = address, SubnetMask = node.nlb.mask }))
     end
+end
 
-    cmdlets["start-nlbclusternode"] = function(host, args, input)
-        local node = target(host, args, input)
-        tools.trouble(node, "start-nlbclusternode")
-        -- Who is suspended hears nothing but a query and Resume-NlbClusterNode.
-        return node.nlb.state == "Suspended" and node_object(node) or set_node(node, "Started")
+-- Without -NodeName it asks every node for its rules.
+cmdlets["get-nlbclusterportrule"] = function(host, args)
+    local node = find_target(host, args)
+    for _, other in ipairs(args.nodename and {} or host.lab.list) do
+        reach(host, other)
     end
-
-    -- -Drain: no new connections, until those that are there have ended (nlb.connections_s) or -Timeout is over.
-    -- Its unit is seconds in the reference of 2016 and later, and minutes in that of 2012 (nlb.timeout_unit_s).
-    cmdlets["stop-nlbclusternode"] = function(host, args, input)
-        local node = target(host, args, input)
-        tools.trouble(node, "stop-nlbclusternode")
-        if node.nlb.state == "Suspended" or node.nlb.state == "Stopped" then
-            return node_object(node)
-        elseif args.drain then
-            node.nlb.state = "Draining"
-            note(node, "nlb Draining")
-            if node.nlb.drain_returns then -- at once, and it drains for ever
-                return node_object(node)
-            end
-            lab_sleep(math.min(node.nlb.connections_s or 0,
-                args.timeout and tonumber(args.timeout) * (node.nlb.timeout_unit_s or 1) or math.huge))
-        end
-        return set_node(node, "Stopped")
-    end
-
-    cmdlets["suspend-nlbclusternode"] = function(host, args, input)
-        return set_node(target(host, args, input), "Suspended")
-    end
-
-    cmdlets["resume-nlbclusternode"] = function(host, args, input)
-        local node = target(host, args, input)
-        return node.nlb.state == "Suspended" and set_node(node, "Stopped") or node_object(node)
-    end
-
-    cmdlets["get-nlbcluster"] = function(host, args)
-        local from = asked_host(host, args)
-        return powershell.object("an NLB cluster", { Name = "mail", IPAddress = from.nlb.address,
-            SubnetMask = "255.255.255.0", OperationMode = from.nlb.mode })
-    end
-
-    cmdlets["get-nlbclustervip"] = function(host, args)
-        local from, out = asked_host(host, args), {}
-        for i, address in ipairs { from.nlb.address, from.nlb.second_address } do
-            out[i] = powershell.object("an NLB address", { Cluster = "mail", IPAddress = address, SubnetMask = "" })
-        end
-        return powershell.array(out)
-    end
-
-    cmdlets["get-nlbclusterportrule"] = function(host, args)
-        local from = asked_host(host, args)
-        return powershell.array { powershell.object("an NLB port rule", {
-            Cluster = "mail", NodeName = listed(from), VirtualIPAddress = "255.255.255.255", StartPort = 0,
-            EndPort = 65535, Affinity = "", FilteringMode = from.nlb.rule, Protocol = "Both", EqualLoad = false,
-            LoadWeight = "", PortState = "Enabled", Priority = from.nlb.priority, Timeout = "",
-        }) }
-    end
-
-    cmdlets["get-nlbclustervip"] = function(host, args)
-        return powershell.array { powershell.object("an address of the cluster", {
-            IPAddress = asked_host(host, args).nlb.address, SubnetMask = "255.255.255.0",
-        }) }
-    end
-
-    cmdlets["get-nlbclusternodenetworkinterface"] = function(host, args)
-        return { InterfaceName = asked_host(host, args).nlb.interface }
+    for _, range in ipairs(node.nlb.ranges or { { 0, 65535 } }) do
+        calls.write(calls.object("an NLB port rule", { VirtualIPAddress = "255.255.255.255", StartPort = range[1],
+            EndPort = range[2], FilteringMode = range.mode or node.nlb.rule, Protocol = range.protocol or "Both" }))
     end
 end
 

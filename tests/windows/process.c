@@ -1,158 +1,127 @@
-/* A command that runs is a coroutine: it writes, sleeps, reads what comes on standard input, and
- * returns its exit code. */
+/* A command on a host is a real process. lab.command says which one stands for a command line. */
 #include "lab.h"
 
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
+#include <fcntl.h>
 #include <lauxlib.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define WORDS_MAX 64
 
 struct process {
     struct host *host;
-    lua_State *co;
-    int ref;
-    struct evbuffer *out[2], *input;
-    bool begun, input_ended, waits_for_input, killed, ended;
+    lua_Integer session; /* lab.lua's number for it */
+    pid_t pid;
+    struct bufferevent *input, *out[2]; /* `input` is NULL when it is closed */
+    int n_open;                         /* of `out` */
+    struct event *child_ended;
+    bool input_ends;
     long long code;
-    struct event *timer;
     process_news_fn *news;
     void *arg;
 };
 
-static void resume(struct process *process, int nargs);
-
-static struct process *self(lua_State *L)
+static void close_input(struct process *process)
 {
-    struct process *process;
-
-    lua_rawgetp(L, LUA_REGISTRYINDEX, L);
-    process = lua_touserdata(L, -1);
-    lua_pop(L, 1);
-    if (process == NULL) {
-        luaL_error(L, "this is not called by a command");
+    if (process->input != NULL) {
+        bufferevent_free(process->input);
+        process->input = NULL;
     }
-    return process;
 }
 
-/* lab_write("out"|"err", text) */
-static int lab_write(lua_State *L)
+/* Its children end with it, as in a job object of Windows. Then its streams end too. */
+static void on_child_ended(evutil_socket_t signal, short what, void *arg)
 {
-    struct process *process = self(L);
-    bool err = strcmp(luaL_checkstring(L, 1), "err") == 0;
-    size_t len;
-    const char *text = luaL_checklstring(L, 2, &len);
+    struct process *process = arg;
+    siginfo_t info = {0};
 
-    evbuffer_add(process->out[err ? 1 : 0], text, len);
-    return 0;
-}
-
-/* lab_sleep(seconds): waits; lab_sleep(): for ever */
-static int lab_sleep(lua_State *L)
-{
-    struct process *process = self(L);
-    double seconds = luaL_optnumber(L, 1, -1);
-    struct timeval wait = {
-        (time_t)seconds, (suseconds_t)((seconds - (double)(time_t)seconds) * 1e6)};
-
-    if (seconds >= 0) {
-        event_add(process->timer, &wait);
+    (void)signal;
+    (void)what;
+    if (waitid(P_PID, (id_t)process->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+        info.si_pid != 0) {
+        kill(-process->pid, SIGKILL);
     }
-    return lua_yield(L, 0);
 }
 
-/* lab_read(): all of standard input; lab_read(n): n bytes; lab_read("l"): a line. Less at its end.
- * Waits. */
-static int read_on(lua_State *L, int status, lua_KContext context)
+static void reap(struct process *process)
 {
-    struct process *process = self(L);
-    size_t there = evbuffer_get_length(process->input), len = SIZE_MAX;
+    lua_State *L = process->host->lab->L;
+    int status = 0;
 
-    (void)status;
-    (void)context;
-    if (lua_isinteger(L, 1)) {
-        len = (size_t)lua_tointeger(L, 1);
-    } else if (lua_isstring(L, 1) && evbuffer_search(process->input, "\n", 1, NULL).pos >= 0) {
-        len = (size_t)evbuffer_search(process->input, "\n", 1, NULL).pos + 1;
-    }
-    if (there < len && !process->input_ended) {
-        process->waits_for_input = true;
-        return lua_yieldk(L, 0, 0, read_on);
-    }
-    len = len < there ? len : there;
-    lua_pushlstring(
-        L, len > 0 ? (const char *)evbuffer_pullup(process->input, (ssize_t)len) : "", len);
-    evbuffer_drain(process->input, len);
-    return 1;
+    kill(-process->pid, SIGKILL);
+    kill(process->pid, SIGKILL); /* if it has no group of its own yet */
+    waitpid(process->pid, &status, 0);
+    process->code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    process->n_open = 0;
+    event_free(process->child_ended);
+    lua_pushinteger(L, process->session);
+    lab_must_call(L, "command_ended", 1, 0);
 }
 
-static int lab_read(lua_State *L)
-{
-    return read_on(L, LUA_OK, 0);
-}
-
-/* lab_kill(coroutine): that command ends, with -1, wherever it waits */
-static int lab_kill(lua_State *L)
-{
-    struct process *process;
-
-    lua_rawgetp(L, LUA_REGISTRYINDEX, lua_tothread(L, 1));
-    process = lua_touserdata(L, -1);
-    if (process != NULL) {
-        process->killed = true;
-        event_add(process->timer, &(struct timeval){0, 0});
-    }
-    return 0;
-}
-
-void process_open(lua_State *L)
-{
-    lua_register(L, "lab_write", lab_write);
-    lua_register(L, "lab_sleep", lab_sleep);
-    lua_register(L, "lab_read", lab_read);
-    lua_register(L, "lab_kill", lab_kill);
-}
-
-static void on_timer(evutil_socket_t fd, short what, void *arg)
+static void on_output(struct bufferevent *bev, void *arg)
 {
     struct process *process = arg;
 
-    (void)fd;
-    (void)what;
-    resume(process, process->begun ? 0 : 3);
+    (void)bev;
+    process->news(process->arg);
 }
 
-static void resume(struct process *process, int nargs)
+static void on_output_end(struct bufferevent *bev, short what, void *arg)
 {
-    int nresults = 0, status;
+    struct process *process = arg;
+    siginfo_t info;
 
-    if (process->ended) {
-        return;
-    }
-    if (process->killed) {
-        process->ended = true;
-        process->code = -1;
+    (void)bev;
+    (void)what;
+    if (--process->n_open == 0) {
+        waitid(P_PID, (id_t)process->pid, &info, WEXITED | WNOWAIT);
+        reap(process);
         process->news(process->arg);
-        return;
     }
-    process->begun = true;
-    status = lua_resume(process->co, process->host->lab->L, nargs, &nresults);
+}
 
-    if (status == LUA_YIELD) {
-        lua_pop(process->co, nresults);
-    } else {
-        process->ended = true;
-        if (status == LUA_OK) {
-            process->code = nresults > 0 ? (long long)lua_tointeger(process->co, -nresults) : 0;
-        } else { /* the model itself is wrong: the test must see it */
-            evbuffer_add_printf(
-                process->out[1], "windows_lab: %s\n", lua_tostring(process->co, -1));
-            luaL_traceback(process->co, process->co, lua_tostring(process->co, -1), 0);
-            fprintf(stderr, "windows_lab: %s\n", lua_tostring(process->co, -1));
-            process->code = 99;
-        }
+static void on_input_written(struct bufferevent *bev, void *arg)
+{
+    struct process *process = arg;
+
+    if (process->input_ends && evbuffer_get_length(bufferevent_get_output(bev)) == 0) {
+        close_input(process);
     }
-    process->news(process->arg);
+}
+
+/* The words are the list on top of the stack. Does not return. */
+static void become_command(lua_State *L, int pipes[3][2])
+{
+    const char *argv[WORDS_MAX + 1] = {0};
+
+    for (int i = 0; i < WORDS_MAX && lua_rawgeti(L, -1 - i, i + 1) != LUA_TNIL; i++) {
+        argv[i] = lua_tostring(L, -1);
+        lua_checkstack(L, 1);
+    }
+    setsid();
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    signal(SIGPIPE, SIG_DFL);
+    for (int i = 0; i < 3; i++) {
+        dup2(pipes[i][i == 0 ? 0 : 1], i);
+    }
+    closefrom(3);
+    if (argv[0] != NULL) {
+        execvp(argv[0], (char *const *)argv);
+    }
+    _exit(127);
+}
+
+static struct bufferevent *open_stream(struct process *process, int fd)
+{
+    evutil_make_socket_nonblocking(fd);
+    return bufferevent_socket_new(process->host->lab->base, fd, BEV_OPT_CLOSE_ON_FREE);
 }
 
 struct process *process_start(
@@ -160,25 +129,36 @@ struct process *process_start(
 {
     struct process *process = calloc(1, sizeof *process);
     lua_State *L = host->lab->L;
+    int pipes[3][2];
 
-    process->host = host;
-    process->news = news;
-    process->arg = arg;
-    process->out[0] = evbuffer_new();
-    process->out[1] = evbuffer_new();
-    process->input = evbuffer_new();
-    process->timer = event_new(host->lab->base, -1, 0, on_timer, process);
-    process->co = lua_newthread(L);
-    process->ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pushlightuserdata(process->co, process);
-    lua_rawsetp(process->co, LUA_REGISTRYINDEX, process->co);
-    lua_getfield(process->co, LUA_REGISTRYINDEX, "lab");
-    lua_getfield(process->co, -1, "run");
-    lua_remove(process->co, -2);
-    lua_pushstring(process->co, host->name);
-    lua_pushstring(process->co, line);
-    lua_pushstring(process->co, login);
-    event_add(process->timer, &(struct timeval){0, 0}); /* from the loop */
+    *process = (struct process){.host = host, .n_open = 2, .news = news, .arg = arg};
+    lua_pushstring(L, host->name);
+    lua_pushstring(L, line);
+    lua_pushstring(L, login);
+    lab_must_call(L, "command", 3, 2);
+    process->session = lua_tointeger(L, -2);
+    process->child_ended = evsignal_new(host->lab->base, SIGCHLD, on_child_ended, process);
+    event_add(process->child_ended, NULL);
+    if (pipe(pipes[0]) != 0 || pipe(pipes[1]) != 0 || pipe(pipes[2]) != 0 ||
+        (process->pid = fork()) < 0) {
+        perror("windows_lab: can't start a command");
+        exit(1);
+    }
+    if (process->pid == 0) {
+        become_command(L, pipes);
+    }
+    lua_pop(L, 1);
+    lua_pushinteger(L, process->pid);
+    lab_must_call(L, "command_started", 2, 0);
+    close(pipes[0][0]);
+    process->input = open_stream(process, pipes[0][1]);
+    bufferevent_setcb(process->input, NULL, on_input_written, NULL, process);
+    for (int i = 0; i < 2; i++) {
+        close(pipes[i + 1][1]);
+        process->out[i] = open_stream(process, pipes[i + 1][0]);
+        bufferevent_setcb(process->out[i], on_output, NULL, on_output_end, process);
+        bufferevent_enable(process->out[i], EV_READ);
+    }
     return process;
 }
 
@@ -187,31 +167,28 @@ void process_stop(struct process *process)
     if (process == NULL) {
         return;
     }
-    lua_rawgeti(process->host->lab->L, LUA_REGISTRYINDEX, process->ref);
-    lab_call(process->host->lab->L, "stopped", 1, 0);
-    lua_pushnil(process->host->lab->L);
-    lua_rawsetp(process->host->lab->L, LUA_REGISTRYINDEX, process->co);
-    luaL_unref(process->host->lab->L, LUA_REGISTRYINDEX, process->ref);
-    event_free(process->timer);
-    evbuffer_free(process->out[0]);
-    evbuffer_free(process->out[1]);
-    evbuffer_free(process->input);
+    if (process->n_open > 0) {
+        reap(process);
+    }
+    close_input(process);
+    bufferevent_free(process->out[0]);
+    bufferevent_free(process->out[1]);
     free(process);
 }
 
 void process_input(struct process *process, const char *text, size_t len, bool end)
 {
-    evbuffer_add(process->input, text, len);
-    process->input_ended = process->input_ended || end;
-    if (process->waits_for_input) {
-        process->waits_for_input = false;
-        resume(process, 0);
+    if (process->input != NULL) {
+        bufferevent_write(process->input, text, len);
+        process->input_ends = end;
+        on_input_written(process->input, process);
     }
 }
 
 char *process_take(struct process *process, int stream, size_t max, size_t *len)
 {
-    size_t there = evbuffer_get_length(process->out[stream]);
+    struct evbuffer *buffer = bufferevent_get_input(process->out[stream]);
+    size_t there = evbuffer_get_length(buffer);
     char *text;
 
     *len = there < max ? there : max;
@@ -219,17 +196,41 @@ char *process_take(struct process *process, int stream, size_t max, size_t *len)
         return NULL;
     }
     text = malloc(*len);
-    evbuffer_remove(process->out[stream], text, *len);
+    evbuffer_remove(buffer, text, *len);
     return text;
 }
 
 bool process_has_output(const struct process *process)
 {
-    return evbuffer_get_length(process->out[0]) > 0 || evbuffer_get_length(process->out[1]) > 0;
+    return evbuffer_get_length(bufferevent_get_input(process->out[0])) > 0 ||
+           evbuffer_get_length(bufferevent_get_input(process->out[1])) > 0;
 }
 
 bool process_ended(const struct process *process, long long *code)
 {
     *code = process->code;
-    return process->ended;
+    return process->n_open == 0;
+}
+
+/* ---- Scheduled tasks ------------------------------------------------------------------------- */
+
+/* Nobody reads a task's output, so it goes to the lab's log. */
+static void on_task_news(void *arg)
+{
+    struct process **task = arg;
+
+    for (int i = 0; i < 2; i++) {
+        evbuffer_write(bufferevent_get_input((*task)->out[i]), STDERR_FILENO);
+    }
+    if ((*task)->n_open == 0) {
+        process_stop(*task);
+        free(task);
+    }
+}
+
+void process_start_task(struct host *host, const char *line)
+{
+    struct process **task = calloc(1, sizeof(struct process *));
+
+    *task = process_start(host, line, "task", on_task_news, task);
 }

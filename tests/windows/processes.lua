@@ -1,161 +1,177 @@
--- Processes, the uptime and volatile keys of the registry: what a host checks an order with.
--- Tests set host.uptime_ahead_s, and host.faults.registry = "denied".
+-- Processes of a host: which real program stands for a command line; scheduled tasks; the clock and the registry.
+--
+-- A session is a command with its children. It has a login, its open files, and the shares that it has logged in to.
+-- Tests may set:
+--   host.faults.defender, constrained  PowerShell is blocked, or runs in constrained language mode
+--   host.faults.version                that PowerShell reports
+--   host.faults.starts_slowly          seconds before a PowerShell starts
+--   host.faults.registry = "denied", no_tasks
+--   host.uptime_ahead_s, host.clock    seconds by which its uptime and its date are ahead
+--   host.settings[KEY .. "\\" .. NAME] a value of the registry that a reboot keeps
 
-local processes = {}
+local calls = require "calls"
 
-local TICKS_A_SECOND = 10000000
-local BOOTED = lab_ticks() - 40 * 86400 * TICKS_A_SECOND
+local processes = { sessions = {} }
 
-local by_thread = setmetatable({}, { __mode = "k" })
+local functions, cmdlets = calls.functions, calls.cmdlets
 
--- The PowerShell that runs now; nil if a test asks.
-function processes.current()
-    return by_thread[coroutine.running()]
+local TICKS_A_SECOND, TICKS_OF_1970 = 10000000, 621355968000000000
+
+local pwsh, environment, last_session = nil, nil, 0
+
+function processes.set_up(control_port, program, stand_ins)
+    local home = stand_ins:match "^(.*)/" .. "/home"
+    pwsh = program
+    environment = { "env", "-i", "PATH=/usr/bin:/bin", "HOME=" .. home, "TMPDIR=" .. home, "TERM=dumb",
+        "LAB_PORT=" .. control_port, "DOTNET_STARTUP_HOOKS=" .. stand_ins, "ProgramFiles=C:\\Program Files",
+        "BATON_TEST_RUN=" .. (os.getenv "BATON_TEST_RUN" or ""), "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
+        "DOTNET_EnableDiagnostics=0", "DOTNET_TieredPGO=0", "POWERSHELL_TELEMETRY_OPTOUT=1",
+        "POWERSHELL_DIAGNOSTICS_OPTOUT=1" }
 end
 
--- A command only runs between its sleeps, so a timer that kills it cuts one short.
-local sleep = lab_sleep
-function _G.lab_sleep(seconds)
-    local process = processes.current()
-    local left = process and (process.killed_at - lab_ticks()) / TICKS_A_SECOND or math.huge
-    if left < (seconds or math.huge) then
-        sleep(math.max(left, 0))
-        process.Kill()
-        seconds = nil
-    end
-    sleep(seconds)
-end
-
--- It gets the lowest free id, so that ids are used again.
-function processes.begin(host, login)
-    local id, started = 8, lab_ticks()
-    while host.processes[id] do
-        id = id + 4
-    end
-    local process = { Id = id, login = login, killed_at = math.huge, thread = coroutine.running(), shares = {},
-        StartTime = { ToFileTime = function() return started end }, WaitForExit = function() return true end }
-    function process.Kill()
-        if process.thread then
-            lab_kill(process.thread)
+--- The words of a line, as CommandLineToArgvW splits it.
+function processes.split(line)
+    local words, word, quoted, i = {}, nil, false, 1
+    while i <= #line do
+        local slashes, quote = line:match('^(\\*)("?)', i)
+        local text = quote == "" and (slashes ~= "" and slashes or line:sub(i, i))
+        if not text then
+            word = (word or "") .. ("\\"):rep(#slashes // 2) .. (#slashes % 2 == 1 and '"' or "")
+            quoted = quoted == (#slashes % 2 == 1)
+        elseif text:find "%s" and not quoted then
+            words[#words + 1], word = word, nil
+        else
+            word = (word or "") .. text
         end
-        process.gone()
+        i = i + (text and #text or #slashes + 1)
     end
-    function process.gone()
-        if host.processes[id] == process then
-            host.processes[id], process.thread = nil, nil
-            process.close_files()
+    words[#words + 1] = word
+    return words
+end
+
+-- Small programs for tests of the transports, as lines for sh.
+local PROGRAMS = {
+    hostname = [[printf '%s\r\n' "$COMPUTERNAME" | tr A-Z a-z]],
+    args = [[printf '%s\n' "$@"]],
+    fail = [[printf 'it went wrong\r\n' >&2; exit "$1"]],
+    cat = "exec cat",
+    sleep = 'echo $$; exec sleep "$1"',
+}
+
+-- The profile loads the stand-ins' cmdlets, so -NoProfile is dropped. A script of -File is on the modelled disk.
+local function powershell(host, words)
+    local argv = { "sh", "-c", 'sleep "$0"; exec "$@"', tostring(host.faults.starts_slowly or 0), pwsh, "-NoLogo" }
+    host.started = host.started + 1
+    if host.faults.defender then
+        return { "sh", "-c", [[printf 'Access is denied.\r\n' >&2; exit 5]] }
+    end
+    for i = 2, #words do
+        if words[i] == "-File" then
+            return table.move({ "-Command", (". ([ScriptBlock]::Create([IO.File]::ReadAllText('%s'))) %s")
+                :format(words[i + 1], words[i + 2] or "") }, 1, 2, #argv + 1, argv)
+        end
+        argv[#argv + 1] = words[i] ~= "-NoProfile" and words[i] or nil
+    end
+    return argv
+end
+
+local function program_of(host, line)
+    local words = processes.split(line)
+    local name = words[1]:lower():gsub("%.exe$", "")
+    if name == "powershell" then
+        return powershell(host, words)
+    end
+    return { "sh", "-c", PROGRAMS[name] or [[echo "'$0' is not recognized as a command" >&2; exit 1]],
+        table.unpack(words) }
+end
+
+--- Begin a session. Returns its number, and the words of the real program.
+function processes.command(host, line, login)
+    local argv, program = { table.unpack(environment) }, program_of(host, line)
+    last_session = last_session + 1
+    processes.sessions[last_session] = { host = host, login = login, shares = {}, files = {} }
+    argv[#argv + 1], argv[#argv + 2] = "LAB_SESSION=" .. last_session, "COMPUTERNAME=" .. host.name:upper()
+    argv[#argv + 1] = host.faults.constrained and "LANGUAGE_MODE=ConstrainedLanguage" or nil
+    argv[#argv + 1] = host.faults.version and "PS_VERSION=" .. host.faults.version or nil
+    return last_session, table.move(program, 1, #program, #argv + 1, argv)
+end
+
+--- Kill all processes of a host; without one, of all hosts.
+function processes.kill_all(host)
+    for _, session in pairs(processes.sessions) do
+        if session.host == (host or session.host) then
+            lab_kill(session.pid)
         end
     end
-    host.processes[id], by_thread[coroutine.running()] = process, process
-    return process
 end
 
--- Its shell was deleted.
-function processes.stopped(thread)
-    if by_thread[thread] then
-        by_thread[thread].gone()
+function functions.child(host, program, arguments)
+    return program_of(host, program == "cmd.exe" and arguments:match '^/s /c "(.*)"$' or program .. " " .. arguments)
+end
+
+function functions.script(host, text)
+    host.scripts, host.last_script = host.scripts + 1, text
+end
+
+-- ---- Scheduled tasks -------------------------------------------------------------------------
+
+cmdlets["new-scheduledtaskaction"] = function(_, args)
+    calls.write(args.execute:match "[^\\]*$" .. " " .. args.argument)
+end
+
+cmdlets["new-scheduledtasksettingsset"] = function() calls.write "settings" end
+cmdlets["register-scheduledtask"] = function(host, args) host.tasks[args.taskname] = args.action end
+cmdlets["unregister-scheduledtask"] = function(host, args) host.tasks[args.taskname] = nil end
+
+cmdlets["start-scheduledtask"] = function(host, args)
+    if not host.faults.no_tasks then
+        lab_start_task(host.name, host.tasks[args.taskname])
     end
 end
 
-local function key_of(values)
-    return {
-        SetValue = function(_, name, value) values[name] = value end,
-        DeleteValue = function(_, name) values[name] = nil end,
-        Close = function() end,
-        GetValueNames = function()
-            local names = { array = true }
-            for name in pairs(values) do
-                names[#names + 1] = name
-            end
-            return names
-        end,
-    }
+-- ---- Time ------------------------------------------------------------------------------------
+
+--- A time of lab_ticks as the host's clock shows it.
+function processes.date(host, ticks)
+    return calls.time(ticks + math.floor(host.clock * TICKS_A_SECOND) + TICKS_OF_1970)
 end
 
--- It runs when it is waited for, with what was written to it by then.
-local function program_of(host, info)
-    assert(info.filename == "cmd.exe" and info.useshellexecute == false and info.redirectstandardinput,
-        "only cmd.exe is started here, and not on PowerShell's own input")
-    local program, input = {}, ""
-    program.StandardInput = { BaseStream = {
-        WriteAsync = function(_, bytes)
-            input = input .. bytes.buffer
-            return { Wait = function() return true end }
-        end,
-        Close = function() end,
-    } }
-    function program.WaitForExit()
-        program.ExitCode = host.lab.run_line(host, info.arguments:match '^/s /c "(.*)"$', function() return input end)
-        return true
+function functions.now(host) return processes.date(host, lab_ticks()) end
+function functions.boot_time(host) return calls.time(host.booted + TICKS_OF_1970) end
+function functions.uptime(host) return lab_ticks() - host.booted + (host.uptime_ahead_s or 0) * TICKS_A_SECOND end
+
+-- ---- The registry: host.registry has the volatile keys ---------------------------------------
+
+local function names_of(set, pattern)
+    local names = {}
+    for name in pairs(set) do
+        names[#names + 1] = name:match(pattern)
     end
-    return program
+    return names
 end
 
-function processes.add_types(all, host, throw)
-    all.action = {}
-    all.delegate = { CreateDelegate = function(_, target, method) return { target = target, method = method } end }
-    all["diagnostics.stopwatch"] = {
-        Frequency = TICKS_A_SECOND,
-        GetTimestamp = function() return lab_ticks() - BOOTED + (host.uptime_ahead_s or 0) * TICKS_A_SECOND end,
-    }
-    all["diagnostics.process"] = {
-        GetCurrentProcess = processes.current,
-        GetProcessById = function(id)
-            if id == 4 then -- System
-                return { StartTime = { ToFileTime = function() return BOOTED + (host.reboots or 0) end } }
-            end
-            return host.processes[tonumber(id)] or throw(("Process with an Id of %s is not running."):format(id))
-        end,
-        Start = function(info) return program_of(host, info) end,
-    }
-    all["microsoft.win32.registrykeypermissioncheck"] = { ReadWriteSubTree = 2 }
-    all["microsoft.win32.registryoptions"] = { Volatile = 1 }
-    all["microsoft.win32.registry"] = { LocalMachine = { CreateSubKey = function(_, path, check, options)
-        assert(check == 2 and options == 1, "there are only volatile keys here")
-        if host.faults.registry == "denied" then
-            throw(("Access to the registry key '%s' is denied."):format(path))
-        end
-        host.registry[path] = host.registry[path] or {}
-        return key_of(host.registry[path])
-    end } }
-    all["microsoft.win32.registry"].GetValue = function(...) return require("services").registry_value(host, ...) end
-    all["net.dns"] = { GetHostName = function() return host.name end }
-end
-
--- An object whose properties are set, and read by their names in small letters.
-function processes.settable(object, ...)
-    object.set = {}
-    for _, name in ipairs { ... } do
-        object.set[name] = function(value) object[name] = value end
+functions["registry.get"] = function(host, key, name)
+    local service = host.services[key:match "^SYSTEM\\CurrentControlSet\\Services\\(.*)$"]
+    if service and name == "FailureActions" then
+        return require("services").failure_actions(service)
     end
-    return object
+    return (host.registry[key] or {})[name] or host.settings[key .. "\\" .. name]
 end
 
--- New-Object; nil if the class is not one of these.
-function processes.new(host, class, arguments)
-    if class == "ComponentModel.Win32Exception" then
-        return require("services").exception(arguments[1])
-    elseif class == "Diagnostics.ProcessStartInfo" then
-        return processes.settable({}, "filename", "arguments", "useshellexecute", "redirectstandardinput")
-    elseif class == "Threading.CancellationTokenSource" then
-        local due
-        return {
-            Token = { Register = function(_, delegate) due = delegate end },
-            CancelAfter = function(_, ms)
-                assert(due.method == "Kill", "a timer only kills here")
-                due.target.killed_at = ms < 0 and math.huge or lab_ticks() + ms * TICKS_A_SECOND // 1000
-                host.lab.misbehave_in_time(host)
-            end,
-            Dispose = function() due.target.killed_at = math.huge end,
-        }
+functions["registry.create"] = function(host, key, options, sddl)
+    assert(options == "Volatile", "the key would outlive a reboot")
+    if host.faults.registry == "denied" then
+        calls.throw(("Access to the registry key '%s' is denied."):format(key), "UnauthorizedAccess")
     end
+    host.registry[key], host.key_rights[key] = host.registry[key] or {}, host.key_rights[key] or sddl
 end
 
--- Start-Process
-function processes.start(host, args)
-    assert(args[1] == "taskkill.exe" and args.passthru, "only taskkill.exe is started here")
-    host.processes[tonumber(args[2]:match "^/F /T /PID (%d+)$")].Kill()
-    return { WaitForExit = function() return true end }
+functions["registry.keys"] = function(host, key) return names_of(host.registry, "^" .. key .. "\\([^\\]*)$") end
+functions["registry.values"] = function(host, key) return names_of(host.registry[key], ".*") end
+functions["registry.set"] = function(host, key, name, value) host.registry[key][name] = value end
+
+functions["registry.exists"] = function(host, key)
+    return host.registry[key] ~= nil or #functions["registry.keys"](host, key) > 0
 end
 
 return processes

@@ -1,5 +1,6 @@
 -- robocopy.exe of the model: the switches that Baton uses, its exit codes (a bit mask), what it prints.
 
+local calls = require "calls"
 local volume = require "volume"
 
 local robocopy = {}
@@ -84,9 +85,8 @@ local function try(run, what, path, action)
             run.code = run.code | FAILED
             return false
         end
-        run.say(("Waiting %s seconds..."):format(run.options["/w"]))
-        lab_sleep(tonumber(run.options["/w"]) * WAITS)
-        run.say " Retrying...\r\n"
+        calls.sleep(tonumber(run.options["/w"]) * WAITS)
+        run.say(("Waiting %s seconds... Retrying...\r\n"):format(run.options["/w"]))
     end
 end
 
@@ -106,12 +106,8 @@ local function copy_file(run, one, target)
         return
     end
     local line = ("\t\t%14d\t%s\r\n"):format(file and #file.text or 0, one.path)
-    if not run.options["/mt"] then
-        run.say(line)
-    end
-    run.copies = run.copies + 1
     if run.host.faults.robocopy then -- so long a time for each file
-        lab_sleep(run.host.faults.robocopy)
+        calls.sleep(run.host.faults.robocopy)
     end
     local done = try(run, "Copying File", one.path, function()
         local now, code = volume.read(run.host, one.path)
@@ -123,8 +119,7 @@ local function copy_file(run, one, target)
         return volume.write(run.host, target, now.text, now)
     end)
     if done then
-        -- Several threads say at the end only which file it was.
-        run.say(run.options["/mt"] and "100%  " .. line or "100%  \r\n")
+        run.say("100%  " .. line) -- With /MT it names a file only when that is done.
         run.code = run.code | COPIED
     end
 end
@@ -175,7 +170,7 @@ function robocopy.run(host, words, say)
         say(('\r\nERROR : Invalid Parameter #%d : "%s"\r\n'):format(#words, wrong))
         return FATAL
     end
-    local run = { host = host, options = options, say = say, code = 0, copies = 0 }
+    local run = { host = host, options = options, say = say, code = 0 }
     copy_folder(run, volume.normal(options.from), volume.normal(options.to), 1)
     return run.code
 end

@@ -103,7 +103,7 @@ local made = {
     end,
     smartermail_checks = function(_, m)
         return function(node)
-            local spec = { failover_file = HOSTILE, old_paths = {}, ports = {}, mail = {}, api = {}, licence_days = 1 }
+            local spec = { service_folder = HOSTILE, old_paths = {}, ports = {}, mail = {}, api = {}, licence_days = 1 }
             for _, one in ipairs(m.checks(spec)) do
                 pcall(one.run, node)
             end
@@ -122,7 +122,6 @@ local made = {
         return { m.node { interface = HOSTILE }, m.node { interface = HOSTILE, drain = 5 },
             function(node)
                 m.facts(node, HOSTILE)
-                m.has_addresses(node, HOSTILE)
                 m.look_from(host.node("server02", {}), node, HOSTILE, 5)
                 return m.stop_from(host.node("server02", {}), node, HOSTILE, 5)
             end }

@@ -133,13 +133,15 @@ const struct command commands[] = {
      "  baton metrics | promtool check metrics\n"
      "  baton metrics | sponge /var/lib/prometheus/node-exporter/baton.prom\n"},
     {"new", "[GROUP]", 0, 1, command_new,
-     "guard a service of Linux servers: ask, set up, check and start",
+     "guard a service on Linux or Windows: ask, set up, check and start",
      "Run it as root on the machine for batond. It asks what no option answers, and\n"
-     "changes nothing until you accept its plan. The guide: man baton-any-service\n",
+     "changes nothing until you accept its plan. The guides: man baton-any-service\n"
+     "and man baton-smartermail\n",
      "  baton new\n"
      "  baton new redis --servers 10.9.0.1,10.9.0.2 --host-keys \"$one,$two\" \\\n"
      "      --user alice --password-file secret --unit redis-server \\\n"
-     "      --address 10.9.0.100 --share /srv/shared --yes\n"},
+     "      --address 10.9.0.100 --share /srv/shared --yes\n"
+     "  baton new --servers mail01,mail02 --user 'EXAMPLE\\baton'\n"},
     COMMAND_INIT,
     COMMAND_MIGRATE,
     COMMAND_REWRITE,

@@ -443,7 +443,8 @@ int setup_run(struct setup *setup)
         return setup_output_last(setup, BATON_DONE, "", "All of it is removed.");
     }
     return setup_output_last(
-        setup, BATON_DONE, "", "%s. Next: baton preflight %s, then batond may watch the group.",
+        setup, BATON_DONE, "",
+        "%s. Now let batond guard %s: systemctl enable --now batond, or baton reload if it runs.",
         setup->done == 0 ? "There is nothing left to do" : "All is done", setup->group->name);
 }
 

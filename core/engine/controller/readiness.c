@@ -311,7 +311,9 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
         readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);
     }
     for (i = 0; i < n_checks; i++) {
-        add_check(readiness, &checks[i], i);
+        if (setup->preflight || !checks[i].preflight_only) {
+            add_check(readiness, &checks[i], i);
+        }
     }
     for (i = 0; setup->fencing_tokens && i < setup->n_nodes; i++) {
         readiness_add(

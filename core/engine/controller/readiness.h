@@ -64,6 +64,7 @@ struct readiness_setup {
     struct world *world;
     int n_nodes;
     bool fencing_tokens;     /* the nodes keep fencing tokens: check that each one can */
+    bool preflight;          /* also the checks that batond does not repeat */
     bool certificates;       /* `fact` also answers READINESS_CERTIFICATES */
     bool etcd;               /* `fact` also answers those of etcd */
     int self;                /* among peers: the one node that may be asked; else GROUP_NOBODY */

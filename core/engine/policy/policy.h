@@ -193,9 +193,10 @@ enum policy_on {
  * cluster` (`cluster`). Checks change nothing and decide nothing. */
 struct policy_check {
     char name[GROUP_NAME_MAX];
-    const char *title;  /* "the clocks are in step"; never NULL */
-    const char *advice; /* what to do where it isn't so; NULL: none, or its own result says */
-    enum policy_on on;  /* POLICY_ON_EACH or _GROUP */
+    const char *title;   /* "the clocks are in step"; never NULL */
+    const char *advice;  /* what to do where it isn't so; NULL: none, or its own result says */
+    enum policy_on on;   /* POLICY_ON_EACH or _GROUP */
+    bool preflight_only; /* batond does not repeat it */
     int64_t timeout_ms;
 };
 

@@ -49,7 +49,8 @@ static bool has(lua_State *L, int index, const char *key)
 
 static void read_check(lua_State *L, int index, struct policy_check *check)
 {
-    static const char *const keys[] = {"name", "title", "run", "advice", "on", "timeout", NULL};
+    static const char *const keys[] = {"name",    "title",          "run", "advice", "on",
+                                       "timeout", "preflight_only", NULL};
     static const char *const on[] = {"group", "each", NULL};
     const char *title = text_field(L, index, "title");
 
@@ -59,6 +60,7 @@ static void read_check(lua_State *L, int index, struct policy_check *check)
     check->advice = text_field(L, index, "advice");
     check->on = (enum policy_on)table_word(L, index, "on", on, POLICY_ON_EACH);
     check->timeout_ms = table_ms(L, index, "timeout", 30, 0.01);
+    check->preflight_only = table_bool(L, index, "preflight_only", false);
     if (!has(L, index, "run")) {
         table_fail(L, index, "check %s has no run", check->name);
     }

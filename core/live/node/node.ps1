@@ -325,6 +325,7 @@ function Complete-Request {
 
 # In constrained language mode no method can be called, not even to print an error.
 if ($ExecutionContext.SessionState.LanguageMode -ne 'FullLanguage') { exit 75 }
+if ($PSVersionTable.PSVersion -lt [Version]'5.1') { exit 76 }
 
 try {
     # The streams are opened anew, so that no code page matters.

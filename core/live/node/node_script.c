@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CONSTRAINED 75 /* an exit code of node.ps1 */
+#define CONSTRAINED 75 /* exit codes of node.ps1 */
+#define TOO_OLD     76
 
 EMBED_TEXT(node_sh, BATON_NODE_SH);
 EMBED_TEXT(node_ps1, BATON_NODE_PS1);
@@ -60,6 +61,9 @@ static const char *advise_posix(int code)
 
 static const char *advise_windows(int code)
 {
+    if (code == TOO_OLD) {
+        return "It is older than version 5.1: install the Windows Management Framework 5.1";
+    }
     return code == CONSTRAINED
                ? "It is in constrained language mode: let AppLocker or WDAC allow the account's "
                  "scripts, see baton-smartermail(7)"

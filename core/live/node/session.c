@@ -220,6 +220,12 @@ static void handle_error(struct session *session)
     } else if (session->state == SESSION_STARTING) {
         int others = count_sessions_in(pool, SESSION_IDLE) + count_sessions_in(pool, SESSION_BUSY);
 
+        /* A refusal may come before an earlier session has started. Later ones do not count, or
+         * jobs for a dead node would never fail. */
+        for (const struct session *one = pool->sessions; one != NULL; one = one->next) {
+            others += one->state == SESSION_STARTING && one->error[0] == '\0' &&
+                      one->opened_ms < session->opened_ms + RECENT_MS;
+        }
         pool->start_failed_ms = session_now_ms();
         text_copy(pool->start_error, sizeof pool->start_error, session->error);
         DL_FOREACH(pool->waiting, job)

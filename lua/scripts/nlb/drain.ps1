@@ -1,3 +1,3 @@
 # Makes this computer's NLB node refuse new connections. The cmdlet may wait for the open ones, or return at once.
-Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName ([Net.Dns]::GetHostName()) -InterfaceName $args[0] -Drain | Out-Null
+# Follows node.ps1.
+Stop-NlbClusterNode @cluster -Drain | Out-Null

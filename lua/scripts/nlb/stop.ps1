@@ -1,3 +1,3 @@
-# Stops this computer's NLB node. It does not list the cluster first, which can be slow while another node is off.
-Import-Module NetworkLoadBalancingClusters
-Stop-NlbClusterNode -HostName ([Net.Dns]::GetHostName()) -InterfaceName $args[0] | Out-Null
+# Stops the NLB node. Follows node.ps1.
+if ($args[1]) { $cluster = @{ HostName = $node.Name; InterfaceName = $node.InterfaceName } }
+Stop-NlbClusterNode @cluster | Out-Null

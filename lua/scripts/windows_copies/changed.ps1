@@ -1,5 +1,4 @@
 # A folder was written when something in it came or went. What is from tomorrow says nothing.
-# Follows long_paths.ps1.
 $from = $args[0]; $source = $args[1]; $to = $args[2]
 $skip = ($args[3]).Split('|'); $endings = ($args[4]).Split('|')
 if (-not [IO.Directory]::Exists("$source\")) { $source = $from }

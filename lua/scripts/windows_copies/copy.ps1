@@ -4,7 +4,6 @@
 #
 # .baton-files-now stays open meanwhile, so no two copies run at once: one whose Baton was killed goes on
 # for some minutes. What it has listed when it ends early is ours, too.
-# Follows long_paths.ps1.
 $from = $args[0]; $source = $args[1]
 $to = $args[2]; $target = $args[3]
 $is_back = $args[4] -eq 'yes'; $is_last = $args[5] -eq 'yes'

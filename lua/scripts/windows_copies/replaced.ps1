@@ -1,5 +1,4 @@
 # Each file and folder below .baton-replaced: counted, or removed. A folder that leads elsewhere is not entered.
-# Follows long_paths.ps1.
 $top = $args[0]; $long = $args[1]; $is_removed = $args[2] -eq 'yes'
 if (-not [IO.Directory]::Exists($long)) { $long = $top }
 try { [IO.File]::GetAttributes($long) | Out-Null }

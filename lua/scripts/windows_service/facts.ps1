@@ -1,11 +1,23 @@
-# StartMode: Auto, Manual, Disabled. Get-Service has it only in newer versions.
+# Prints how a service starts, as whom, its version, and its recovery actions.
 # Follows find.ps1.
 if (-not $service) { exit 0 }
 if ($null -eq $service.Name) { throw 'the host has no Name of a service' }
-Write-Output "name $($service.Name)"
-Write-Output "start $($service.StartMode)"
-Write-Output "account $($service.StartName)"
+"name $($service.Name)"
+"computer $env:COMPUTERNAME"
+"start $($service.StartMode)"
+"account $($service.StartName)"
 try {
     $account = New-Object Security.Principal.NTAccount $service.StartName
-    Write-Output "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
+    "sid $($account.Translate([Security.Principal.SecurityIdentifier]).Value)"
 } catch { }
+if ($service.PathName -match '^"?(.*?\.exe)') {
+    try { "version $((Get-Item -LiteralPath $Matches[1]).VersionInfo.FileVersion)" } catch { }
+}
+
+# sc.exe qfailure prints translated text. The value is a SERVICE_FAILURE_ACTIONS: the number of actions is at byte 12,
+# and from byte 20 on each has four bytes of type (SC_ACTION_TYPE) and four of delay.
+$actions = [Microsoft.Win32.Registry]::GetValue("HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\$name", 'FailureActions', $null)
+if ($actions.Length -ge 28) {
+    $count = [Math]::Min([BitConverter]::ToInt32($actions, 12), [Math]::Floor(($actions.Length - 20) / 8))
+    "recovery $(for ($i = 0; $i -lt $count; $i++) { [BitConverter]::ToInt32($actions, 20 + 8 * $i) })"
+}

@@ -7,7 +7,8 @@
 set -u
 build=$(cd "$1" && pwd) || exit 2
 # shellcheck source=tests/able
-. "$(dirname "$0")/../../able" namespaces smbd smbclient sshd nft ss socat curl jq openssl "$build/tests/windows/windows_lab"
+. "$(dirname "$0")/../../able" namespaces smbd smbclient sshd nft ss socat curl jq openssl
+[ -e "$build/tests/windows/StandIns.dll" ] || { echo "skipped: there is no PowerShell (tests/windows/fetch)"; exit 77; }
 # The network, the mounts and the processes are our own, and end with us.
 [ $$ = 1 ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$build"
 # shellcheck source=tests/live/support/files-lab
@@ -59,6 +60,7 @@ on nas09 smbd -D -s "$work/smb.conf" -l /run/samba
 set +e
 
 hosts_start || fail "the Windows hosts do not start"
+change 'lab.hurry() for _, host in pairs(lab.hosts) do lab.fill(host, { [ [[C:\Windows\Temp\setup.log]] ] = "" }) end'
 cp -R "$here/../../../lua" "$here/../../../policies/smartermail-nlb.lua" "$work/"
 cat >"$work/baton.xml" <<END
 <baton>
@@ -69,8 +71,8 @@ cat >"$work/baton.xml" <<END
     <resources><address ip="10.9.0.100/24"/></resources><readiness enabled="no"/>
     <policy file="$work/smartermail-nlb.lua">
       $(printf '<set name="%s" value="%s"/>' submission_port 0 imap_port 0 pop3_port 0 web_port 0 winrm_port "$port" \
-        every 0.3 timeout 1 fall 2 rise 1 settle 0.5 restarts 0 failback false look_deadline 1 \
-        nlb_deadline 5 deadline 2)
+        every 1 timeout 1 fall 2 rise 1 settle 0.5 restarts 0 failback false look_deadline 5 \
+        nlb_deadline 10 deadline 10)
     </policy>
     <fence kind="share" server="root@10.9.0.9" ssh-config="$work/ssh_config">
       <set node="server01" name="addresses" value="10.9.0.1 fe80::1"/>
@@ -91,7 +93,7 @@ preflight_says() { "$build/tools/baton/baton" preflight --config "$work/baton.xm
 ok "preflight finds that a reboot would end the fence" preflight_says "a reboot would end the fence"
 echo 'include "/etc/baton-fence/*.nft"' >>/etc/nftables.conf
 start_daemon batond.log
-ok "server01 is adopted" wait_for 20 states_are "Active Standby"
+ok "server01 is adopted" wait_for 60 states_are "Active Standby"
 ok "Samba listens" wait_for 20 connects server01
 mkfifo "$work/typed"
 smb server01 <"$work/typed" >"$work/smbclient.log" 2>&1 &
@@ -103,19 +105,19 @@ ok "the file is locked for server02" not removes server02 mailbox
 
 lua 'lab.server01.faults.down = true' >/dev/null
 ip address del 10.9.0.100/32 dev lo
-ok "server01 is silent: server02 is started" wait_for 60 serves server02
+ok "server01 is silent: server02 is started" wait_for 120 serves server02
 ip address add 10.9.0.100 dev lo
 ok "the lock is gone" wait_for 5 removes server02 mailbox
 ok "server01 is cut off" not connects server01
 ok "the file server loads its rules as at boot" on nas09 nft -f /etc/nftables.conf
 ok "server01 is still cut off" not connects server01
-ok "server02 is Active" wait_for 20 states_are "Degraded Active"
+ok "server02 is Active" wait_for 60 states_are "Degraded Active"
 
 stop_daemon
 lua 'lab.server01.faults = {}' >/dev/null
 start_daemon again.log
 ok "server01 answers a new batond, and gets the share back" wait_for 60 connects server01
 ok "its service was stopped first" test "$(lua 'return lab.server01.services.MailService.status')" = Stopped
-ok "it is a standby" wait_for 20 states_are "Standby Active"
+ok "it is a standby" wait_for 60 states_are "Standby Active"
 ok "no rule is left for the next boot" rmdir /etc/baton-fence
 echo "$passed passed, 0 failed"

@@ -3,10 +3,8 @@
 # goes away, comes or changes meanwhile, and whoever is stopped.
 #
 #   setup-windows-kept.sh BUILD_DIRECTORY
-set -u
-export LC_ALL=C.UTF-8
 # shellcheck source=tests/live/support/windows-setup
-. "$(dirname "$0")/../support/windows-setup" "${1:-build}"
+. "$(dirname "$0")/../support/windows-setup" "$@"
 stays='<set name="local_paths" value="C:\SmarterMail2"/>'
 configure "$SERVICE" 'C:\SmarterMail' '\\NAS01\SmarterMail'
 
@@ -56,6 +54,9 @@ fresh
 change 'lab.fill(lab.server01, { [S .. "\\archive\\2019.eml"] = "theirs", [S .. "\\Spool\\theirs.eml"] = "theirs",
     [S .. "\\Spool\\1.eml"] = "another one", [S .. "\\Domains\\a.test\\Users\\service"] = "no folder",
     [S .. "\\Domains\\a.test\\Users\\3.eml\\x"] = "a folder" })'
+ok "a file of others is newer than that of the same name here" ends 1 migrate --yes
+ok "and is named" says '\\NAS01\SmarterMail\Spool\1.eml is newer than the file on server01'
+change 'for _, time in pairs(share.times) do time.at = time.at - 2 * DAY end'
 ok "a share that others use" ends 1 migrate --yes
 ok "it stops where mail waits there to be sent" says 'Before this migration there was mail in \\NAS01\SmarterMail\Spool'
 change 'remove(share, S .. "\\Spool\\theirs.eml")'
@@ -105,7 +106,7 @@ fresh
 ok "to the downtime, before mail comes between the last copy and the switch" to_downtime
 change 'lab.server01.faults.robocopy = 0.5'
 begin migrate --yes
-ok "the last copy of the mail has been made" wait_for grep -q "^done  *13/" "$work/last.begun"
+ok "the last copy of the mail has been made" await grep -q "^done  *13/" "$work/last.begun"
 change 'lab.fill(lab.server01, { [user "by-hand.eml"] = "new" })'
 ok "mail comes on the old disk after it" begun_ends 1
 ok "it is named" says "run the command again to copy it once more"
@@ -156,8 +157,7 @@ ok "the old disk has what was new on both" is 'return at(user "7.eml") .. ", " .
 # ---- Disks and names that are not as others ------------------------------------------------------------------
 
 fresh
-change 'lab.server01.legacy_paths = true -- PowerShell 4
-    deep = "\\Domains\\a.test\\" .. ("Ärger & Söhne [1]"):rep(12) .. "\\" .. ("$(exit) `n '"'"' %TEMP%"):rep(9)
+change 'deep = "\\Domains\\a.test\\" .. ("Ärger & Söhne [1]"):rep(12) .. "\\" .. ("$(exit) `n '"'"' %TEMP%"):rep(9)
     lab.fill(lab.server01, { [M .. deep .. "\\Count"] = "deep", [M .. "\\Keys"] = "k", [M .. "\\Values\\count"] = "v" })'
 ok "paths of more than 260 characters: to the downtime" to_downtime
 change 'lab.fill(lab.server01, { [M .. deep .. "\\Count"] = "deeper", [M .. "\\Keys"] = "kk" })'
@@ -166,7 +166,6 @@ ok "all is there" is "$SAME_MAIL" 56
 ok "and what was replaced" is "$ASIDE" "count deep, keys k"
 ok "it can be removed" ends 0 migrate --clean --yes
 ok "and is" is "$ASIDE" ""
-change 'lab.server01.legacy_paths = nil'
 
 fresh
 change 'share.ticks_kept = 20000000'
@@ -182,7 +181,7 @@ for signal in INT KILL; do
     fresh
     change 'lab.server01.faults.robocopy = 0.05'
     begin migrate --yes
-    ok "$signal: a copy is under way" wait_for copies
+    ok "$signal: a copy is under way" await copies
     ok "$signal: and lets no other begin" is 'return lab.is_held(lab.server01, S .. "\\.baton-files-now")' true
     kill -$signal $begun
     wait $begun 2>/dev/null
@@ -199,7 +198,7 @@ done
 fresh
 change 'lab.fill(lab.server01, { [S .. "\\.baton-files-now"] = "" }) lab.hold(lab.server01, S .. "\\.baton-files-now")'
 begin migrate --yes
-ok "a copy begins while another one still ends" wait_for is 'return at(S .. "\\.baton-pair") ~= nil' true
+ok "a copy begins while another one still ends" await is 'return at(S .. "\\.baton-pair") ~= nil' true
 sleep 0.5
 ok "it waits" not copies
 change 'lab.let_go(lab.server01)'
@@ -213,7 +212,7 @@ for signal in INT KILL; do
     ok "$signal: to the downtime" to_downtime
     change 'lab.server01.faults["stop-service"] = 3'
     begin migrate --yes
-    ok "$signal: the service is being stopped" wait_for is 'return lab.server01.services.MailService.status' StopPending
+    ok "$signal: the service is being stopped" await is 'return lab.server01.services.MailService.status' StopPending
     kill -$signal $begun
     wait $begun 2>/dev/null
     ok "$signal: taken back" ends 0 migrate --undo --yes
@@ -223,5 +222,4 @@ for signal in INT KILL; do
     ok "$signal: its files are as they were" is_as "$work/before.hosts" hosts
 done
 
-echo "$passed passed, $failed failed"
-exit $((failed > 0))
+finish

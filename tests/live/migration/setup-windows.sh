@@ -3,10 +3,8 @@
 # share, by WinRM: what they do, what they leave as it was, and what they do where something goes wrong.
 #
 #   setup-windows.sh BUILD_DIRECTORY
-set -u
-export LC_ALL=C.UTF-8
 # shellcheck source=tests/live/support/windows-setup
-. "$(dirname "$0")/../support/windows-setup" "${1:-build}"
+. "$(dirname "$0")/../support/windows-setup" "$@"
 
 # ---- migrate ------------------------------------------------------------------------------------
 
@@ -228,25 +226,6 @@ done
 ok "nothing was done to the servers" is_as "$work/before.hosts" hosts
 mv "$work/with-login.xml" "$work/baton.xml"
 
-# A newer SmarterMail: settings in JSON only, and no failoverConfig.xml.
-for command in migrate init; do
-    fresh
-    change 'for _, host in pairs(lab.hosts) do
-        for _, name in ipairs { "domainlist", "mailconfig", "failoverConfig" } do remove(host, P .. "\\" .. name .. ".xml") end
-    end'
-    lua 'return all("hosts")' >"$work/newer.hosts"
-    ok "$command of a newer version stops" ends 1 $command --yes
-    ok "and asks" says "this is for you to decide; now: server01 has none"
-    ok "before it changes anything" is_as "$work/newer.hosts" hosts
-    ok "asked again, it goes on" ends 1 $command --yes
-    [ $command = init ] || ok "and past the downtime" ends 1 $command --yes
-    ok "to the licence" says "activate the Enterprise key"
-    ok "with the file on both" is 'return at(P .. "\\failoverConfig.xml"):find "True" ~= nil
-        and at(P .. "\\failoverConfig.xml") == at(P .. "\\failoverConfig.xml", lab.server02)' true
-    [ $command = init ] ||
-        ok "and the paths in JSON on the share" is 'return at(S .. "\\Service\\Settings\\domains.json") == json(S)' true
-done
-
 fresh
 change 'share.vanishes = 26'
 ok "a share that vanishes in mid-copy" ends 1 migrate --yes
@@ -350,7 +329,7 @@ ok "taken back" taken_back
 fresh
 change 'lab.server01.faults.robocopy = 0.2'
 begin migrate --yes
-ok "a copy is under way" wait_for copies
+ok "a copy is under way" await copies
 change 'lab.server01.faults.down = true'
 ok "a host that goes down in mid-copy" begun_ends 1
 ok "is named" says "server01: "
@@ -363,10 +342,10 @@ ok "nothing is left open, and two never served" clean_hosts
 fresh
 change 'lab.server01.faults.robocopy = 0.2'
 begin migrate --yes
-ok "another copy is under way" wait_for copies
+ok "another copy is under way" await copies
 kill -INT $begun
 ok "baton is told to end" begun_ends 1
-ok "the copy ends with it: nothing is left open" wait_for clean_hosts
+ok "the copy ends with it: nothing is left open" await clean_hosts
 change 'lab.server01.faults = {}'
 ok "it goes on later" to_downtime
 ok "with all" is "$SAME_MAIL" 53
@@ -375,7 +354,7 @@ fresh
 ok "to the downtime, before a host goes down in a stop" to_downtime
 change 'lab.server01.faults["stop-service"] = "hung"'
 begin migrate --yes
-ok "the stop hangs" wait_for is 'return lab.server01.services.MailService.status' StopPending
+ok "the stop hangs" await is 'return lab.server01.services.MailService.status' StopPending
 change 'lab.server01.faults = { down = true }'
 ok "the host goes down in it" begun_ends 1
 ok "nothing was started elsewhere" stopped server02
@@ -390,5 +369,4 @@ change 'lab.server01.faults.robocopy = 0.02'
 ok "a copy at a terminal" with_person 1 'y\nn\n' migrate
 ok "has a bar" grep -qE "█.* [0-9]+ %" "$work/last"
 
-echo "$passed passed, $failed failed"
-exit $((failed > 0))
+finish

@@ -1,36 +1,14 @@
 #!/bin/bash
 # <fence kind="hyper-v"> with a real batond: two modelled Windows guests on two modelled Hyper-V hosts. The standby
 # starts only after Get-VM has shown the state Off.
-set -u
-build=$(cd "${1:-build}" && pwd) || exit 1
-top=$(cd "$(dirname "$0")/../../.." && pwd)
-# shellcheck source=tests/live/support/windows-hosts
-. "$top/tests/live/support/windows-hosts"
-missing=$(hosts_missing /usr/bin/python3)
-[ -z "$missing" ] || { echo "skipped: $missing"; exit 77; }
-work=$(mktemp -d "${TMPDIR:-/tmp}/hyper-v-XXXXXX") && chmod 755 "$work" || exit 1
-passed=0 batond='' greeters=()
-trap 'kill $batond "${greeters[@]}" 2>/dev/null; hosts_stop; rm -rf "$work"' EXIT
+# shellcheck source=tests/live/support/windows-test
+. "$(dirname "$0")/../support/windows-test" "$@"
 
-# Each step depends on the one before, so the first failure ends the test.
-check() { # WHAT COMMAND…
-    "${@:2}" >"$work/said" 2>&1 || { echo "FAILED: $1" && tail -n 20 "$work"/{said,lab.log,batond.log}; baton why; exit 1; }
-    passed=$((passed + 1))
-}
-wait_for() { # SECONDS COMMAND…
-    local end=$((SECONDS + $1))
-    until "${@:2}" >/dev/null 2>&1; do
-        [ $SECONDS -le $end ] || { "${@:2}"; return 1; }
-        sleep 0.2
-    done
-}
-baton() { "$build/tools/baton/baton" "$1" --socket "$work/control.sock" "${@:2}"; }
-status_is() { baton status --json | jq -en "input | .groups[0] | $1"; } # FILTER
 is_ready() { # SERVER: it serves, and the other one could take over
     status_is ".active_node == \"$1\" and .move == null and ([.nodes[].state] | sort) == [\"Active\", \"Standby\"] and
         any(.nodes[] | select(.owns_group) | .probes[]; .name == \"service\" and .status == \"ok\")"
 }
-changes_are() { # LIST: of virtual machines and services, in their order
+powered_and_started() { # LIST: of virtual machines and services, in their order
     lua 'local list = {}
         for _, line in ipairs(lab.log) do list[#list + 1] = line:match ": vm " and line or line:match ".* Running$" end
         return table.concat(list, "; ")' | tee /dev/stderr | grep -qxF -- "$1"
@@ -48,7 +26,7 @@ configure() {
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/><api enabled="no"/>
   $(hosts_secrets)<secret name="wrong" file="$work/share.secret"/>
   <group name="mail">
-    <resources><service name="MailService" port="$((port + 2))" expect="220"/></resources><marks keep="no"/>
+    <resources><service name="MailService" port="25" expect="220"/></resources><marks keep="no"/>
     <fence kind="hyper-v" timeout="12">
       <host name="hv01" address="127.0.0.4"><winrm user="baton" password="$1" port="$port"/></host>
       <host name="hv02" address="127.0.0.5"><winrm user="baton" password="windows" port="$port"/></host>
@@ -68,69 +46,63 @@ is_refused() { # FENCE TEXT
 }
 
 hosts_start hv01=127.0.0.4 hv02=127.0.0.5 || { echo "the lab does not start"; exit 1; }
-mkdir "$work/hooks" "$work/state" && cp -R "$top/lua" "$top/policies" "$work/" && chmod -R go-w "$work/lua" "$work/policies" &&
-    : >"$work/batond.log" || exit 1
-hosts_as_documented >/dev/null
-for i in 1 2; do
-    hosts_greet $((port + 2)) 127.0.0.$((i + 1)) "local host = lab.server0$i
-        return not host.faults.down and host.services.MailService.status == 'Running' and host.name or ''"
-    greeters+=("$greeter")
-done
+mkdir "$work/hooks" "$work/state" && cp -R "$top/lua" "$top/policies" "$work/" && chmod -R go-w "$work/lua" "$work/policies" || exit 1
+hosts_as_documented
+change 'lab.hurry() lab.open_ports()
+    for _, host in ipairs(lab.list) do host.ports = { { address = "0.0.0.0", port = 25, service = "MailService" } } end'
 lua 'lab.one = { name = "SERVER01", state = "Running", guest = "server01" }
     lab.hv01.vms = { lab.one }
     lab.hv02.vms = { { name = "Bob'\''s 2", state = "Off" }, { name = "Bob'\''s [2]*", state = "Running", guest = "server02" } }' >/dev/null
 
-check "a node without a host" is_refused '' 'there are several hosts: add <set node="server02"'
-check "an unknown host" is_refused '<set name="host" value="hv03"/>' 'there is no <host> "hv03" for server02'
-check "an unknown setting" is_refused '<set name="name" value="x"/>' 'must be "host" or "vm"'
-check "one virtual machine for both" is_refused '<set name="host" value="hv01"/><set name="vm" value="x"/>' 'are both the virtual machine'
+require "a node without a host" is_refused '' 'there are several hosts: add <set node="server02"'
+require "an unknown host" is_refused '<set name="host" value="hv03"/>' 'there is no <host> "hv03" for server02'
+require "an unknown setting" is_refused '<set name="name" value="x"/>' 'must be "host" or "vm"'
+require "one virtual machine for both" is_refused '<set name="host" value="hv01"/><set name="vm" value="x"/>' 'are both the virtual machine'
 
 configure windows
-check "preflight without batond" preflight_says ok "the power is on"
+require "preflight without batond" preflight_says ok "the power is on"
 lua 'lab.one.state = "Off"' >/dev/null
-check "... finds a virtual machine that is not the node" preflight_says failed "another machine"
+require "... finds a virtual machine that is not the node" preflight_says failed "another machine"
 lua 'lab.one.state = "Running"' >/dev/null
 
 configure wrong
-"$build/core/programs/batond/batond" --config "$work/baton.xml" </dev/null >"$work/batond.log" 2>&1 9>&- &
-batond=$!
-check "batond takes charge" wait_for 60 is_ready server01
-check "preflight with batond finds a wrong password" preflight_says failed "hv01: the account baton is refused"
+start_batond
+require "batond takes charge" wait_for 60 is_ready server01
+require "preflight with batond finds a wrong password" preflight_says failed "hv01: the account baton is refused"
 
 # ---- server01 is saved, and nothing but Off is proof ----------------------------------------------
 
 fence_has_said() { grep -F 'not proven off' "$work/batond.log" | grep -F -- "$1"; }
 is_blocked_by() { # TEXT
-    wait_for 60 fence_has_said "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && changes_are ''
+    wait_for 60 fence_has_said "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && powered_and_started ''
 }
-retry_with() { lua "$1" >/dev/null && baton resume mail >/dev/null; }
+retry_with() { lua "$1" >/dev/null && ask resume mail >/dev/null; }
 
 lua 'lab.log, lab.one.state, lab.server01.faults.down = {}, "Saved", true' >/dev/null
-check "a wrong password" is_blocked_by "the account baton is refused"
+require "a wrong password" is_blocked_by "the account baton is refused"
 lua 'lab.hv01.vms = {}' >/dev/null
 configure windows
-check "a reload corrects it" baton reload
+require "a reload corrects it" ask reload
 retry_with ''
-check "an unknown virtual machine" is_blocked_by "no virtual machine named 'server01'"
+require "an unknown virtual machine" is_blocked_by "no virtual machine named 'server01'"
 retry_with 'lab.hv01.vms = { { name = "server01", state = "Off" }, lab.one }'
-check "two of that name" is_blocked_by "several virtual machines named 'server01'"
+require "two of that name" is_blocked_by "several virtual machines named 'server01'"
 retry_with 'lab.hv01.vms = { { name = "server01", state = "Off", replication = "Replica" } }'
-check "a replica" is_blocked_by "only a replica"
+require "a replica" is_blocked_by "only a replica"
 retry_with 'lab.hv01.vms, lab.hv01.faults["remove-vmsavedstate"] = { lab.one }, "denied"'
-check "a saved state that stays" is_blocked_by "Access is denied"
+require "a saved state that stays" is_blocked_by "Access is denied"
 retry_with 'lab.hv01.faults = {}'
-check "the saved state is deleted, and server01 returns as the standby" wait_for 60 is_ready server02
-check "... in this order" changes_are "hv01: vm SERVER01 Off; server02: service MailService Running; hv01: vm SERVER01 Running"
+require "the saved state is deleted, and server01 returns as the standby" wait_for 60 is_ready server02
+require "... in this order" powered_and_started "hv01: vm SERVER01 Off; server02: service MailService Running; hv01: vm SERVER01 Running"
 
 # ---- server02 runs on the other host, and is cut off ----------------------------------------------
 
 lua 'lab.log, lab.server02.faults.down = {}, true' >/dev/null
-check "server01 takes over, and server02 returns" wait_for 60 is_ready server01
-check "... in this order" changes_are "hv02: vm Bob's [2]* Off; server01: service MailService Running; hv02: vm Bob's [2]* Running"
-check "preflight with batond" preflight_says ok "the power is on"
+require "server01 takes over, and server02 returns" wait_for 60 is_ready server01
+require "... in this order" powered_and_started "hv02: vm Bob's [2]* Off; server01: service MailService Running; hv02: vm Bob's [2]* Running"
+require "preflight with batond" preflight_says ok "the power is on"
 
-kill "$batond" && wait "$batond"
-batond=''
-check "no shell is left on a host" test "$(lua 'return lab.counts "hv01" .. "; " .. lab.counts "hv02"')" = \
+stop_batond
+require "no shell is left on a host" test "$(lua 'return lab.counts "hv01" .. "; " .. lab.counts "hv02"')" = \
     "0 shells, 0 commands; 0 shells, 0 commands"
-echo "$passed passed, 0 failed"
+finish

@@ -4,7 +4,7 @@
 set -u
 build=${1:-build}
 lab=$build/tests/windows/windows_lab
-[ -x "$lab" ] || { echo "skipped: there is no $lab (tests/windows/fetch)"; exit 77; }
+[ -e "$build/tests/windows/StandIns.dll" ] || { echo "skipped: there is no PowerShell (tests/windows/fetch)"; exit 77; }
 /usr/bin/python3 -c 'import winrm, gssapi' 2>/dev/null || { echo "skipped: there is no python3-winrm, or python3-gssapi"; exit 77; }
 [ -x /usr/sbin/krb5kdc ] || { echo "skipped: there is no krb5kdc"; exit 77; }
 work=$(mktemp -d "${TMPDIR:-/tmp}/windows-XXXXXX") || exit 1
@@ -16,7 +16,7 @@ echo 'pa ss"w' >"$work/password"
 # python3-ntlm-auth needs MD4.
 printf '%s\n' 'openssl_conf = a' '[a]' 'providers = b' '[b]' 'default = c' 'legacy = c' '[c]' 'activate = 1' >"$work/openssl.cnf"
 
-OPENSSL_CONF=$work/openssl.cnf PATH=$PATH:/usr/sbin timeout 60 /usr/bin/python3 - "$lab" "$work" "$(dirname "$0")/../../windows/kdc" <<'END'
+OPENSSL_CONF=$work/openssl.cnf PATH=$PATH:/usr/sbin timeout 300 /usr/bin/python3 - "$lab" "$work" "$(dirname "$0")/../../windows/kdc" <<'END'
 import base64, os, socket, subprocess, sys, urllib.request
 import gssapi, gssapi.raw as raw, requests, winrm
 from winrm.encryption import Encryption
@@ -60,22 +60,23 @@ def powershell(script, host="server01"):
     text = base64.b64encode(script.encode("utf_16_le")).decode()
     return session(host).run_cmd("powershell", ["-encodedcommand", text])
 
+lua("lab.hurry() lab.delays.pool_stop = 3600")
 result = session().run_cmd("hostname")
 check("a command says", result.std_out == b"server01\r\n" and result.status_code == 0, result.std_out)
 result = session("server02").run_cmd("fail", ["7"])
 check("an exit code and errors", (result.status_code, result.std_err) == (7, b"it went wrong\r\n"), result.std_err)
 result = powershell("Write-Output 'h\u00e4ll\u00f6 \u2603'")
-check("what is not ASCII", result.std_out.decode() == "h\u00e4ll\u00f6 \u2603\r\n", result.std_out)
+check("what is not ASCII", result.std_out.decode() == "h\u00e4ll\u00f6 \u2603\n", result.std_out)
 result = powershell("Get-Nothing")
 check("an unknown cmdlet", result.status_code == 1 and b"not recognized" in result.std_err, result.std_err)
-result = powershell("Stop-Service -Name MailService; (Get-Service MailService).Status")
-check("a service stops", result.std_out == b"Stopped\r\n", result.std_out)
+result = powershell("Stop-Service -Name MailService; [string](Get-Service MailService).Status")
+check("a service stops", result.std_out == b"Stopped\n", result.std_out)
 result = powershell("Stop-WebAppPool SmarterMail; Start-WebAppPool SmarterMail")
 check("a pool that is about to stop can't be started", b"0x80070425" in result.std_err, result.std_err)
-result = powershell("Start-Sleep 1; Stop-WebAppPool SmarterMail")
+lua("lab.server01.stops_at = 0")
+result = powershell("Stop-WebAppPool SmarterMail")
 check("a pool that is stopped complains", b"already in the stopped state" in result.std_err, result.std_err)
-result = powershell("$n = Get-NlbClusterNode -NodeName server01; $n | Stop-NlbClusterNode | Out-Null; "
-                    "if ((Get-NlbClusterNode -NodeName server01).State -eq 'Stopped') { exit 4 }")
+result = powershell("Stop-NlbClusterNode; if ([string](Get-NlbClusterNode -NodeName server01).State -eq 'Stopped') { exit 4 }")
 check("an NLB node stops, and a script ends as it says", result.status_code == 4, result.std_err)
 check("what happened is written down", "service MailService Stopped" in lua("return table.concat(lab.log, ';')"))
 for password, wanted in (("wrong", InvalidCredentialsError),):

@@ -42,7 +42,8 @@ struct args {
     int64_t seed, faults, depth, seeds, jobs, time_s;
     const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share, *fence;
     const char *shape, *device, *directory;
-    int64_t ssh_port;
+    const char *share_user, *share_password_file;
+    int64_t ssh_port, winrm_port;
     bool take_over;
     int n_sets;
     struct {

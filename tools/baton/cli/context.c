@@ -168,8 +168,8 @@ void context_name_user(struct config *config)
     }
 }
 
-enum baton_err context_open(
-    struct context *context, const char *file, const char *name, struct baton_error *error)
+enum baton_err context_open_world(
+    struct context *context, const char *file, struct baton_error *error)
 {
     enum baton_err err;
 
@@ -182,10 +182,15 @@ enum baton_err context_open(
     if (err == BATON_OK) {
         err = make_world(context, error);
     }
-    if (err == BATON_OK) {
-        err = add_groups(context, name, error);
-    }
     return err;
+}
+
+enum baton_err context_open(
+    struct context *context, const char *file, const char *name, struct baton_error *error)
+{
+    enum baton_err err = context_open_world(context, file, error);
+
+    return err == BATON_OK ? add_groups(context, name, error) : err;
 }
 
 static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *place)

@@ -45,6 +45,9 @@ struct context {
  * also where it fails. */
 enum baton_err context_open(
     struct context *context, const char *file, const char *name, struct baton_error *error);
+/* The same without any group, for requests to the nodes. */
+enum baton_err context_open_world(
+    struct context *context, const char *file, struct baton_error *error);
 void context_close(struct context *context);
 
 /* Who batond is, for root who acts in its place: its ssh keys and known hosts are those that count.

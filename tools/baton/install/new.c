@@ -49,6 +49,13 @@ static bool find_owner(struct wizard *wizard)
     struct new_server *server, *runs = NULL;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
+        if (server->has_address && wizard->owner != NULL && wizard->has_nlb) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "the NLB nodes of %s and %s are both started. On the standby, run: "
+                "Stop-NlbClusterNode",
+                wizard->owner->name, server->name);
+        }
         if ((server->has_address || server->has_disk) && wizard->owner != NULL) {
             return new_fail(
                 wizard, BATON_REFUSED, "%s is on %s, and %s on %s. Remove it from one of them",
@@ -84,36 +91,41 @@ static bool must_start(const struct wizard *wizard, const struct new_server *ser
     return !server->runs && wizard->shape == NEW_PROXY;
 }
 
-/* Baton would restart a healthy service, and then move it, if its probe could not reach it. */
-static bool server_answers(struct wizard *wizard, const struct new_server *server)
+bool new_connect(const char *address, int port, int timeout_s)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
-    struct timeval patience = {CONNECT_S, 0};
-    char port[16];
+    struct timeval patience = {timeout_s, 0};
+    char service[16];
+    int fd, cause;
     bool ok;
-    int fd;
 
-    snprintf(port, sizeof port, "%d", wizard->port);
-    if (wizard->port == 0 || !server->runs || must_stop(wizard, server) ||
-        getaddrinfo(server->address, port, &hints, &found) != 0) {
-        return true;
+    snprintf(service, sizeof service, "%d", port);
+    if (getaddrinfo(address, service, &hints, &found) != 0) {
+        errno = EINVAL;
+        return false;
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) == 0 &&
          connect(fd, found->ai_addr, found->ai_addrlen) == 0;
-    if (!ok) {
-        baton_fail(
-            &wizard->error, BATON_REFUSED,
-            "%s runs on %s, but %s port %s does not answer: %s. Baton would take it for dead. Let "
-            "it listen on all addresses and open the firewall, or use --port none",
-            wizard->unit, server->name, server->address, port,
-            strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
-    }
+    cause = errno == EINPROGRESS ? ETIMEDOUT : errno;
     if (fd >= 0) {
         close(fd);
     }
     freeaddrinfo(found);
+    errno = cause;
     return ok;
+}
+
+/* Baton would restart a healthy service, and then move it, if its probe could not reach it. */
+static bool server_answers(struct wizard *wizard, const struct new_server *server)
+{
+    return wizard->port == 0 || !server->runs || must_stop(wizard, server) ||
+           new_connect(server->address, wizard->port, CONNECT_S) ||
+           new_fail(
+               wizard, BATON_REFUSED,
+               "%s runs on %s, but %s port %d does not answer: %s. Baton would take it for dead. "
+               "Let it listen on all addresses and open the firewall, or use --port none",
+               wizard->unit, server->name, server->address, wizard->port, strerror(errno));
 }
 
 static bool servers_answer(struct wizard *wizard)
@@ -133,9 +145,15 @@ static void print_plan(const struct wizard *wizard)
     const struct new_server *server, *end = wizard->server + wizard->n_servers;
     FILE *out = wizard->out;
 
-    fprintf(out, "\nBaton will:\n  - make the key %s\n", wizard->key);
+    if (wizard->on_windows) {
+        fprintf(out, "\nBaton will:\n  - keep the password in a file that only batond can read\n");
+    } else {
+        fprintf(out, "\nBaton will:\n  - make the key %s\n", wizard->key);
+    }
     for (server = wizard->server; server < end; server++) {
-        fprintf(out, "  - let that key log in as root on %s\n", server->name);
+        if (!wizard->on_windows) {
+            fprintf(out, "  - let that key log in as root on %s\n", server->name);
+        }
         if (must_change_boot(wizard, server)) {
             fprintf(
                 out, "  - %s %s at boot on %s\n", server->enabled ? "disable" : "enable",
@@ -153,7 +171,11 @@ static void print_plan(const struct wizard *wizard)
     }
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
     new_print_group(wizard, out);
-    fprintf(out, "\n  - start batond; one that runs is reloaded or restarted\n");
+    fputc('\n', out);
+    if (new_has_policy(wizard)) {
+        fprintf(out, "  - end here if SmarterMail has yet to move onto the share; otherwise:\n");
+    }
+    fprintf(out, "  - start batond; one that runs is reloaded or restarted\n");
     server = wizard->owner != NULL ? wizard->owner : wizard->server;
     if (wizard->shape == NEW_PROXY) {
         fprintf(out, "  - keep the address %s on %s\n", wizard->floating, server->name);
@@ -164,7 +186,9 @@ static void print_plan(const struct wizard *wizard)
             wizard->floating);
     }
     if (wizard->has_fence && wizard->shape != NEW_PROXY) {
-        fprintf(out, "  - let the active server RESET itself if it loses batond and the share\n");
+        fprintf(
+            out, "  - let the active server %s if it loses batond and the share\n",
+            wizard->on_windows ? "KILL the service" : "RESET itself");
     }
     if (server != wizard->server) {
         fprintf(out, "  - move it to the preferred %s after 10 minutes\n", wizard->server[0].name);
@@ -200,27 +224,51 @@ static bool is_among(const char *name, const char *const *names)
     return *names != NULL;
 }
 
-/* Returns how many checks stand in the way. */
-static int report_checks(const struct wizard *wizard, const json_t *checks)
+static bool lacks_set_up(const json_t *checks)
 {
-    static const char *const later[] = {"drill", "explored", "fence", NULL};
+    static const char *const of_share[] = {"failover-config", "paths", NULL};
+    const json_t *check;
+    size_t i;
+
+    json_array_foreach(checks, i, check)
+    {
+        if (is_among(text_at(check, "name"), of_share) &&
+            strcmp(text_at(check, "outcome"), "fail") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how many checks stand in the way. */
+static int report_checks(struct wizard *wizard, const json_t *checks)
+{
+    static const char *const later[] = {"drill", "explored", "fence", "licence", NULL};
+    static const char *const by_set_up[] = {
+        "failover-config", "failover-same", "paths", "ports", "iis", "probes", NULL};
     static const char *const warnings[] = {"announced", "source-address", "clock", NULL};
     const json_t *check;
     int failed = 0;
     size_t i;
 
+    wizard->needs_set_up = lacks_set_up(checks);
     json_array_foreach(checks, i, check)
     {
         const char *name = text_at(check, "name"), *node = text_at(check, "node");
+        const char *outcome = text_at(check, "outcome");
+        /* A group may give the service's account its rights, which preflight can't see. */
+        bool warns = is_among(name, warnings) ||
+                     (strcmp(name, "account") == 0 && strcmp(outcome, "fail") != 0);
 
-        if (strcmp(text_at(check, "outcome"), "ok") == 0 || is_among(name, later)) {
+        if (strcmp(outcome, "ok") == 0 || is_among(name, later) ||
+            (wizard->needs_set_up && is_among(name, by_set_up)) ||
+            (wizard->shape == NEW_PROXY && strcmp(name, "probes") == 0)) { /* It may start later. */
             continue;
         }
-        failed += !is_among(name, warnings);
+        failed += !warns;
         fprintf(
-            wizard->out, "%s: %s%s%s (check: %s)\n",
-            is_among(name, warnings) ? "warning" : "FAILED", node, node[0] != '\0' ? ": " : "",
-            text_at(check, "detail"), text_at(check, "title"));
+            wizard->out, "%s: %s%s%s (check: %s)\n", warns ? "warning" : "FAILED", node,
+            node[0] != '\0' ? ": " : "", text_at(check, "detail"), text_at(check, "title"));
         if (text_at(check, "advice")[0] != '\0') {
             fprintf(wizard->out, "  do this: %s\n", text_at(check, "advice"));
         }
@@ -255,10 +303,12 @@ static bool passes_preflight(struct wizard *wizard)
 
 static bool prepare_server(struct wizard *wizard, struct new_server *server)
 {
-    if (!new_add_key(wizard, server) || !new_try_key(wizard, server)) {
-        return false;
+    if (!wizard->on_windows) {
+        if (!new_add_key(wizard, server) || !new_try_key(wizard, server)) {
+            return false;
+        }
+        fprintf(wizard->out, "Baton's key logs in on %s.\n", server->name);
     }
-    fprintf(wizard->out, "Baton's key logs in on %s.\n", server->name);
     server->boot_changed = must_change_boot(wizard, server);
     return !server->boot_changed ||
            new_systemctl(wizard, server, server->enabled ? "disable" : "enable");
@@ -481,8 +531,12 @@ static int run_steps(struct wizard *wizard)
             wizard,
             new_undo(wizard) ? "All changes were taken back." : "Some changes stay; see above.");
     }
+    if (wizard->needs_set_up) {
+        new_print_set_up(wizard);
+        return BATON_DONE;
+    }
     return start_guarding(wizard) ? BATON_DONE
-                                  : report_failure(wizard, "The configuration and the keys stay.");
+                                  : report_failure(wizard, "The configuration and its files stay.");
 }
 
 static void new_fini(struct wizard *wizard)
@@ -503,6 +557,9 @@ static void new_fini(struct wizard *wizard)
     config_free(wizard->existing);
     free(known_hosts);
     free(wizard->password);
+    free(wizard->share_password);
+    free(wizard->password_file[0]);
+    free(wizard->password_file[1]);
     free(wizard->key);
     free(wizard->public_key);
     free(wizard->known_hosts);

@@ -24,7 +24,7 @@ bool new_has_ip(const struct new_server *server, const char *ip)
 struct network {
     int family, prefix; /* Prefix -1: none was given. */
     unsigned char bytes[16];
-    char interface[32];
+    char interface[NEW_WORD_SIZE];
 };
 
 /* Of "10.9.0.1", "10.9.0.1/24" or "10.9.0.1/24 eth0". */
@@ -112,6 +112,7 @@ bool new_take_address(struct wizard *wizard, const char *answer)
     int i;
 
     wizard->floating[0] = '\0';
+    wizard->has_nlb = false;
     for (i = 0; i < wizard->n_servers; i++) {
         wizard->server[i].has_address = false;
     }
@@ -124,15 +125,19 @@ bool new_take_address(struct wizard *wizard, const char *answer)
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
-    for (i = 0; i < wizard->n_servers; i++) {
+    if (!new_join_cluster(wizard)) {
+        return false;
+    }
+    for (i = 0; !wizard->has_nlb && i < wizard->n_servers; i++) {
         if (!place_address(wizard, &wizard->server[i], &floating)) {
             return false;
         }
         used = used || wizard->server[i].has_address;
     }
-    return used || (new_look_at_address(wizard, wizard->server) &&
-                    (!new_has_fact(wizard->server, "answers", "yes") ||
-                     new_fail(
-                         wizard, BATON_REFUSED,
-                         "another machine answers at %s. Take a free address", wizard->floating)));
+    return wizard->has_nlb || used ||
+           (new_look_at_address(wizard, wizard->server) &&
+            (!new_has_fact(wizard->server, "answers", "yes") ||
+             new_fail(
+                 wizard, BATON_REFUSED, "another machine answers at %s. Take a free address",
+                 wizard->floating)));
 }

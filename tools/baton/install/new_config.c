@@ -6,6 +6,7 @@
 #include "system/trust.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <libxml/entities.h>
 #include <limits.h>
@@ -78,7 +79,7 @@ void new_name_files(struct wizard *wizard)
     free(folder);
 }
 
-static void print_escaped(FILE *out, const char *before, const char *text, const char *after)
+void new_print_escaped(FILE *out, const char *before, const char *text, const char *after)
 {
     xmlChar *escaped = xmlEncodeSpecialChars(NULL, (const xmlChar *)text);
 
@@ -89,7 +90,7 @@ static void print_escaped(FILE *out, const char *before, const char *text, const
 static void print_parameter(FILE *out, const char *name, const char *value)
 {
     fprintf(out, "        <set name=\"%s\"", name);
-    print_escaped(out, " value=\"", value, "\"/>\n");
+    new_print_escaped(out, " value=\"", value, "\"/>\n");
 }
 
 static void print_disk(const struct wizard *wizard, FILE *out)
@@ -98,7 +99,7 @@ static void print_disk(const struct wizard *wizard, FILE *out)
     const char *volume_group = new_disk_fact(wizard, "volume-group");
 
     if (drbd != NULL) {
-        print_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
+        new_print_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
     } else if (volume_group != NULL) {
         fprintf(out, "      <ocf name=\"volumes\" agent=\"LVM-activate\">\n");
         print_parameter(out, "vgname", volume_group);
@@ -114,7 +115,7 @@ static void print_disk(const struct wizard *wizard, FILE *out)
 
 static void print_unit(const struct wizard *wizard, FILE *out, const char *before)
 {
-    print_escaped(out, before, wizard->unit, "\"");
+    new_print_escaped(out, before, wizard->unit, "\"");
     if (wizard->port != 0) {
         fprintf(out, " port=\"%d\"", wizard->port);
     }
@@ -130,43 +131,86 @@ static void print_resources(const struct wizard *wizard, FILE *out)
     if (wizard->shape == NEW_DISK) {
         print_disk(wizard, out);
     }
-    if (wizard->floating[0] != '\0') { /* Before the service, so that it can bind it. */
+    if (wizard->has_nlb) {
+        new_print_cluster(wizard, out);
+    } else if (wizard->floating[0] != '\0') { /* Before the service, so that it can bind it. */
         fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
+        new_print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
     }
-    if (wizard->shape != NEW_PROXY) {
-        print_unit(wizard, out, "      <unit name=\"");
+    if (wizard->shape != NEW_PROXY && !new_has_policy(wizard)) {
+        print_unit(
+            wizard, out, wizard->on_windows ? "      <service name=\"" : "      <unit name=\"");
+    }
+    if (new_is_smartermail(wizard) && !wizard->has_nlb && new_smartermail_fact(wizard, "pool")) {
+        new_print_escaped(
+            out, "      <iis-pool name=\"", new_smartermail_fact(wizard, "pool"), "\"/>\n");
     }
     fprintf(out, "    </resources>\n");
 }
 
+/* What the names of the secrets and of their files end with. */
+static const char *const secret_names[] = {"windows", "share"};
+
+static int count_secrets(const struct wizard *wizard)
+{
+    return wizard->on_windows + (wizard->share_password != NULL);
+}
+
+static void print_share(const struct wizard *wizard, FILE *out)
+{
+    new_print_escaped(out, "    <share path=\"", wizard->share, "\"");
+    if (wizard->on_windows) {
+        new_print_escaped(out, " user=\"", wizard->share_user, "\"");
+        fprintf(out, " password=\"%s-%s\"", wizard->group, secret_names[count_secrets(wizard) - 1]);
+    }
+    fprintf(out, "/>\n");
+}
+
+static void print_login(const struct wizard *wizard, const struct new_server *server, FILE *out)
+{
+    char text[sizeof wizard->group + 16] = "";
+
+    if (wizard->on_windows) {
+        snprintf(text, sizeof text, "%s-%s", wizard->group, secret_names[0]);
+        new_print_winrm(wizard, server, text, out);
+        return;
+    }
+    if (wizard->args->ssh_port != 0) {
+        snprintf(text, sizeof text, " port=\"%d\"", (int)wizard->args->ssh_port);
+    }
+    fprintf(
+        out, "<ssh user=\"root\"%s identity=\"%s.ssh-key\" known-hosts=\"%s.known_hosts\"/>", text,
+        wizard->group, wizard->group);
+}
+
 void new_print_group(const struct wizard *wizard, FILE *out)
 {
-    char port[32] = "";
     int i;
 
+    for (i = 0; i < count_secrets(wizard); i++) {
+        fprintf(
+            out, "  <secret name=\"%s-%s\" file=\"%s-%s.secret\"/>\n", wizard->group,
+            secret_names[i], wizard->group, secret_names[i]);
+    }
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
     print_resources(wizard, out);
     if (wizard->share[0] != '\0') {
-        print_escaped(out, "    <share path=\"", wizard->share, "\"/>\n");
+        print_share(wizard, out);
     }
     if (wizard->has_fence) {
         fprintf(out, "    <fence kind=\"%s\"/>\n", new_fence_kind(wizard));
     }
-    if (wizard->share[0] != '\0' && !wizard->share_mounted) {
+    if (new_has_policy(wizard)) {
+        new_print_policy(wizard, out);
+    } else if (wizard->share[0] != '\0' && !wizard->share_mounted) {
         fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
-    }
-    if (wizard->args->ssh_port != 0) {
-        snprintf(port, sizeof port, " port=\"%d\"", (int)wizard->args->ssh_port);
     }
     for (i = 0; i < wizard->n_servers; i++) {
         fprintf(
-            out,
-            "    <node name=\"%s\" address=\"%s\" priority=\"%d\">\n"
-            "      <ssh user=\"root\"%s identity=\"%s.ssh-key\" known-hosts=\"%s.known_hosts\"/>\n"
-            "    </node>\n",
-            wizard->server[i].name, wizard->server[i].address, i + 1, port, wizard->group,
-            wizard->group);
+            out, "    <node name=\"%s\" address=\"%s\" priority=\"%d\">\n      ",
+            wizard->server[i].name, wizard->server[i].address, i + 1);
+        print_login(wizard, &wizard->server[i], out);
+        fprintf(out, "\n    </node>\n");
     }
     fprintf(out, "  </group>\n");
 }
@@ -193,6 +237,25 @@ static bool write_text(struct wizard *wizard, const char *path, const char *text
 {
     return save_file(path, text, strlen(text)) ||
            new_fail(wizard, BATON_IO, "%s can't be written: %s", path, strerror(errno));
+}
+
+bool new_write_secret(struct wizard *wizard, const char *path, const char *text)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool ok = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && fsync(fd) == 0;
+
+    if (!ok) {
+        baton_fail(
+            &wizard->error, BATON_IO, "%s can't be written: %s%s", path, strerror(errno),
+            errno == EEXIST ? ". Remove it, or take another name for the group" : "");
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (fd >= 0 && !ok) {
+        unlink(path);
+    }
+    return ok;
 }
 
 /* The group is put in as text, so that the rest of the file stays byte for byte. */
@@ -247,7 +310,7 @@ static bool make_key(struct wizard *wizard)
     return ok;
 }
 
-static bool give_key_to_batond(struct wizard *wizard)
+static bool give_to_batond(struct wizard *wizard, const char *path)
 {
     struct passwd entry, *user = NULL;
     char buffer[4096];
@@ -258,30 +321,56 @@ static bool give_key_to_batond(struct wizard *wizard)
         return false;
     }
     context_name_user(config);
-    if (config->user != NULL) {
-        getpwnam_r(config->user, &entry, buffer, sizeof buffer, &user);
+    if (config->user != NULL &&
+        getpwnam_r(config->user, &entry, buffer, sizeof buffer, &user) != 0) {
+        user = NULL;
     }
-    ok = user == NULL || chown(wizard->key, user->pw_uid, user->pw_gid) == 0 ||
+    ok = user == NULL || chown(path, user->pw_uid, user->pw_gid) == 0 ||
          new_fail(
-             wizard, BATON_IO, "%s can't be given to %s: %s", wizard->key, config->user,
-             strerror(errno));
+             wizard, BATON_IO, "%s can't be given to %s: %s", path, config->user, strerror(errno));
     config_free(config);
     return ok;
 }
 
-bool new_write_files(struct wizard *wizard)
+static bool write_windows_files(struct wizard *wizard)
+{
+    const char *passwords[] = {wizard->password, wizard->share_password};
+    char *folder = folder_of(wizard->file);
+    bool ok = true;
+
+    for (int i = 0; ok && i < count_secrets(wizard); i++) {
+        char *path = text_format("%s/%s-%s.secret", folder, wizard->group, secret_names[i]);
+
+        ok = new_write_secret(wizard, path, passwords[i]);
+        wizard->password_file[i] = ok ? strdup(path) : NULL;
+        free(path);
+    }
+    free(folder);
+    ok = ok && write_draft(wizard);
+    for (int i = 0; ok && i < count_secrets(wizard); i++) {
+        ok = give_to_batond(wizard, wizard->password_file[i]);
+    }
+    return ok;
+}
+
+static bool write_ssh_files(struct wizard *wizard)
 {
     char *trusted = text_format("%s/known_hosts", wizard->folder),
          *hosts = text_of_file(wizard, trusted);
     bool ok;
 
-    umask(022); /* batond must read these files, and refuses them if others can write them. */
     wizard->known_hosts_made = access(wizard->known_hosts, F_OK) != 0;
     ok = hosts != NULL && make_key(wizard) && write_text(wizard, wizard->known_hosts, hosts) &&
-         write_draft(wizard) && give_key_to_batond(wizard);
+         write_draft(wizard) && give_to_batond(wizard, wizard->key);
     free(hosts);
     free(trusted);
     return ok;
+}
+
+bool new_write_files(struct wizard *wizard)
+{
+    umask(022); /* batond must read these files, and refuses them if others can write them. */
+    return wizard->on_windows ? write_windows_files(wizard) : write_ssh_files(wizard);
 }
 
 /* If the configuration is a link, the link stays. */
@@ -296,6 +385,9 @@ bool new_install_draft(struct wizard *wizard)
 void new_remove_files(struct wizard *wizard)
 {
     unlink(wizard->draft);
+    for (int i = 0; i < 2 && wizard->password_file[i] != NULL; i++) {
+        unlink(wizard->password_file[i]);
+    }
     if (wizard->known_hosts_made) {
         unlink(wizard->known_hosts);
     }

@@ -19,7 +19,9 @@ static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
     bool ok = true;
 
     text_copy(obstacle, size, wizard->share[0] == '\0' ? "the group has no share" : "");
-    for (int i = 0; ok && obstacle[0] == '\0' && i < wizard->n_servers; i++) {
+    /* On Windows only preflight's trial shows whether the watcher can run. */
+    for (int i = 0; ok && obstacle[0] == '\0' && !wizard->on_windows && i < wizard->n_servers;
+         i++) {
         struct new_server *server = &wizard->server[i];
         const char *refusal, *file_server;
 
@@ -99,8 +101,11 @@ bool new_offer_fence(struct wizard *wizard, bool *offered)
             wizard->out,
             "With self-fencing (--fence self) the standby replaces a dead server without a "
             "person.\n"
-            "The price: the active server resets itself, as in a power cut, when it has reached "
-            "neither batond nor the share for 20 seconds, or when its stop fails.\n");
+            "The price: the active server %s when it has reached neither batond nor the share for "
+            "20 seconds%s.\n",
+            wizard->on_windows ? "kills the service" : "resets itself, as in a power cut,",
+            wizard->on_windows ? ". baton-fencing(7) says what that does not cover on Windows"
+                               : ", or when its stop fails");
     } else if (wizard->has_fence) {
         return new_fail(
             wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",

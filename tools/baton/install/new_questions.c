@@ -182,11 +182,30 @@ static bool take_servers(struct wizard *wizard, const char *answer)
             new_fail(wizard, BATON_INVALID, "name two servers or more, like 10.9.0.1,10.9.0.2"));
 }
 
+static bool check_user(struct wizard *wizard, const char *name)
+{
+    return (wizard->on_windows ? name[0] != '\0' && strlen(name) < NEW_WORD_SIZE
+                               : is_word(name, ALNUM ".-_@\\", NEW_WORD_SIZE)) ||
+           new_fail(wizard, BATON_INVALID, "%s is not a user name", name);
+}
+
 static bool take_user(struct wizard *wizard, const char *answer)
 {
     text_copy(wizard->user, sizeof wizard->user, answer);
-    return is_word(answer, ALNUM ".-_@\\", sizeof wizard->user) ||
-           new_fail(wizard, BATON_INVALID, "%s is not a user name", answer);
+    return check_user(wizard, answer);
+}
+
+/* malloc'd; NULL with an error. */
+static char *ask_windows_password(struct wizard *wizard, const char *user, const char *flag)
+{
+    char question[2 * NEW_WORD_SIZE];
+
+    snprintf(question, sizeof question, "Password of %s", user);
+    if (new_can_ask(wizard)) {
+        return new_ask_password(wizard, question);
+    }
+    needs_flag(wizard, strcat(question, "?"), flag);
+    return NULL;
 }
 
 /* A node is named as the server calls itself. Clones often share a name; then it is numbered. */
@@ -195,7 +214,10 @@ static bool meet_server(struct wizard *wizard, struct new_server *server)
     const struct new_server *other;
     const char *name;
 
-    if (!new_trust_host(wizard, server) || !new_log_in(wizard, server) ||
+    if (wizard->on_windows) {
+        fprintf(wizard->out, "Looking at %s.\n", server->host);
+    }
+    if ((!wizard->on_windows && !(new_trust_host(wizard, server) && new_log_in(wizard, server))) ||
         !new_look_at_server(wizard, server)) {
         return false;
     }
@@ -233,9 +255,19 @@ static bool ask_servers(struct wizard *wizard)
                              user,
                              user,
                              take_user};
-    bool ok = ask_question(wizard, &servers) && ask_question(wizard, &login);
+    bool ok = ask_question(wizard, &servers);
     int i;
 
+    wizard->on_windows = ok && new_has_winrm(wizard);
+    if (wizard->on_windows) {
+        login.text = "These are Windows servers. As which administrator shall Baton log in?";
+        login.suggestion = login.fallback = NULL;
+    }
+    ok = ok && ask_question(wizard, &login);
+    if (ok && wizard->on_windows && wizard->password == NULL) {
+        wizard->password = ask_windows_password(wizard, wizard->user, "--password-file");
+        ok = wizard->password != NULL;
+    }
     for (i = 0; ok && i < wizard->n_servers; i++) {
         ok = meet_server(wizard, &wizard->server[i]);
     }
@@ -272,6 +304,11 @@ static bool ask_shape(struct wizard *wizard)
     struct question shape = {"Which shape?", "--shape", args->shape != NULL ? args->shape : implied,
                              "share",        "share",   take_shape};
 
+    if (wizard->on_windows) {
+        return take_shape(wizard, shape.given != NULL ? shape.given : "share") &&
+               (wizard->shape == NEW_SHARE ||
+                new_fail(wizard, BATON_INVALID, "on Windows the only shape is share"));
+    }
     if (shape.given == NULL && !args->yes && new_can_ask(wizard)) {
         fprintf(
             wizard->out, "Baton guards these shapes:\n"
@@ -299,7 +336,8 @@ static bool names_unit(const struct config_group *group, const char *unit)
             return true;
         }
     }
-    return false;
+    return strcmp(unit, "MailService") == 0 && group->policy_file != NULL &&
+           strstr(group->policy_file, "smartermail") != NULL;
 }
 
 /* Two groups would start one unit on two servers. */
@@ -323,8 +361,11 @@ static bool take_unit(struct wizard *wizard, const char *answer)
 {
     int i;
 
-    if (!is_word(answer, ALNUM ".-_@:\\", sizeof wizard->unit)) {
-        return new_fail(wizard, BATON_INVALID, "%s is not the name of a systemd unit", answer);
+    if (!is_word(
+            answer, wizard->on_windows ? ALNUM ".-_$#() " : ALNUM ".-_@:\\", sizeof wizard->unit)) {
+        return new_fail(
+            wizard, BATON_INVALID, "%s is not the name of a %s", answer,
+            wizard->on_windows ? "Windows service" : "systemd unit");
     }
     for (i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
@@ -335,8 +376,10 @@ static bool take_unit(struct wizard *wizard, const char *answer)
         if (!new_has_fact(server, "LoadState", "loaded") || new_fact(server, "Id", 0) == NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
-                "%s has no unit %s, or it is masked. Install it on all servers", server->name,
-                answer);
+                wizard->on_windows
+                    ? "%s has no service %s. Install it on all servers"
+                    : "%s has no unit %s, or it is masked. Install it on all servers",
+                server->name, answer);
         }
         if (new_has_fact(server, "hollow", "yes")) {
             return new_fail(
@@ -419,15 +462,25 @@ static const char *port_of_unit(const struct wizard *wizard, const char *kind)
 static bool ask_service(struct wizard *wizard)
 {
     struct question unit = {"Which service?", "--unit", wizard->args->unit, .take = take_unit};
-    struct question port = {
-        "Which TCP port shall Baton probe?", "--port", wizard->args->port, .take = take_port};
 
     if (unit.given == NULL) {
         unit.suggestion = show_found(wizard, "unit", 1, "Services found");
+        unit.fallback = new_fact(wizard->server, "smartermail", 0);
     }
     if (!ask_question(wizard, &unit)) {
         return false;
     }
+    if (new_is_smartermail(wizard)) {
+        new_print_smartermail(wizard);
+    }
+    return true;
+}
+
+static bool ask_port(struct wizard *wizard)
+{
+    struct question port = {
+        "Which TCP port shall Baton probe?", "--port", wizard->args->port, .take = take_port};
+
     port.suggestion = port_of_unit(wizard, "listens");
     port.suggestion = port.suggestion != NULL ? port.suggestion : port_of_unit(wizard, "usual");
     port.suggestion = port.fallback = port.suggestion != NULL ? port.suggestion : NEW_NONE;
@@ -458,6 +511,62 @@ static bool take_share(struct wizard *wizard, const char *answer)
     }
     text_copy(wizard->share, sizeof wizard->share, answer);
     return true;
+}
+
+/* Preflight tries it later, because that needs the share's login. */
+static bool take_windows_share(struct wizard *wizard, const char *answer)
+{
+    const char *name = strncmp(answer, "\\\\", 2) == 0 ? strchr(answer + 2, '\\') : NULL;
+
+    wizard->share_mounted = true;
+    if (strcmp(answer, NEW_NONE) == 0 && !new_has_policy(wizard)) {
+        return true;
+    }
+    if (name == NULL || name[1] == '\0' || strlen(answer) >= sizeof wizard->share) {
+        return new_fail(
+            wizard, BATON_INVALID, "%s is not a share, like \\\\NAS01\\SmarterMail", answer);
+    }
+    text_copy(wizard->share, sizeof wizard->share, answer);
+    return true;
+}
+
+static bool take_share_user(struct wizard *wizard, const char *answer)
+{
+    static const char flag[] = "--share-password-file";
+    const char *file = wizard->args->share_password_file;
+
+    text_copy(wizard->share_user, sizeof wizard->share_user, answer);
+    if (!check_user(wizard, answer)) {
+        return false;
+    }
+    if (file == NULL && strcasecmp(answer, wizard->user) == 0) {
+        return true;
+    }
+    wizard->share_password = file != NULL ? new_read_password_file(wizard, flag, file)
+                                          : ask_windows_password(wizard, answer, flag);
+    return wizard->share_password != NULL;
+}
+
+/* Windows passes no remote login on to a third machine, so the share needs a login of its own. */
+static bool ask_windows_share(struct wizard *wizard)
+{
+    struct question share = {
+        "Which share holds its data?", "--share", wizard->args->share, .take = take_windows_share};
+    struct question user = {
+        "Which account may write to that share?",
+        "--share-user",
+        wizard->args->share_user,
+        wizard->user,
+        wizard->user,
+        take_share_user};
+
+    share.suggestion = show_found(wizard, "share", 1, "SmarterMail's failover settings name");
+    if (share.suggestion == NULL && !new_has_policy(wizard)) {
+        share.suggestion = NEW_NONE;
+    }
+    share.fallback = share.suggestion;
+    return ask_question(wizard, &share) &&
+           (wizard->share[0] == '\0' || ask_question(wizard, &user));
 }
 
 static bool ask_share(struct wizard *wizard)
@@ -526,27 +635,51 @@ static bool take_group(struct wizard *wizard, const char *answer)
                wizard, BATON_REFUSED, "%s has a group %s. Take another name", wizard->file, answer);
 }
 
-bool new_ask_all(struct wizard *wizard)
+/* The address of the only NLB cluster needs no answer. */
+static bool ask_address(struct wizard *wizard)
 {
-    const struct args *args = wizard->args;
-    char name[sizeof wizard->group];
     struct question address = {
         "Which floating address shall clients use (a free one, or none)?", "--address",
-        args->address, .take = new_take_address};
-    struct question group = {
-        "Name of the group?", "GROUP", args_group(args), name, name, take_group};
+        wizard->args->address, .take = new_take_address};
+    const char *cluster = show_found(wizard, "cluster", 1, "NLB clusters and their interfaces");
+    char ip[INET6_ADDRSTRLEN];
 
-    if (!ask_servers(wizard) || !ask_shape(wizard) || !ask_service(wizard)) {
-        return false;
-    }
-    if (address.given == NULL) {
+    if (cluster != NULL) {
+        snprintf(ip, sizeof ip, "%.*s", (int)strcspn(cluster, "/"), cluster);
+        address.text = "Which address shall clients use?";
+        address.suggestion = ip;
+        address.fallback = new_fact(wizard->server, "cluster", 1) == NULL ? ip : NULL;
+    } else if (address.given == NULL) {
         show_found(wizard, "address", 1, "Addresses of the servers");
         address.suggestion = show_found(wizard, "secondary", 1, "May be floating already");
     }
-    if (!ask_question(wizard, &address) || (wizard->shape == NEW_SHARE && !ask_share(wizard)) ||
-        (wizard->shape == NEW_DISK && !ask_disk(wizard))) {
+    return ask_question(wizard, &address);
+}
+
+/* On Windows the address decides whether SmarterMail's policy probes the ports. */
+static bool ask_resources(struct wizard *wizard)
+{
+    if (wizard->on_windows) {
+        return ask_address(wizard) && (new_has_policy(wizard) || ask_port(wizard)) &&
+               ask_windows_share(wizard);
+    }
+    return ask_port(wizard) && ask_address(wizard) &&
+           (wizard->shape != NEW_SHARE || ask_share(wizard)) &&
+           (wizard->shape != NEW_DISK || ask_disk(wizard));
+}
+
+bool new_ask_all(struct wizard *wizard)
+{
+    char name[sizeof wizard->group] = "mail";
+    struct question group = {
+        "Name of the group?", "GROUP", args_group(wizard->args), name, name, take_group};
+
+    if (!ask_servers(wizard) || !ask_shape(wizard) || !ask_service(wizard) ||
+        !ask_resources(wizard)) {
         return false;
     }
-    snprintf(name, sizeof name, "%.*s", (int)strcspn(wizard->unit, ".@:\\"), wizard->unit);
+    if (!new_is_smartermail(wizard)) {
+        snprintf(name, sizeof name, "%.*s", (int)strspn(wizard->unit, ALNUM "-_"), wizard->unit);
+    }
     return ask_fence(wizard) && ask_question(wizard, &group);
 }

@@ -1,10 +1,20 @@
-/* What `baton new` looks at and changes on a server. The functions are in new_server.sh. */
+/* What `baton new` looks at and changes on a server. The functions are in new_server.sh, and for
+ * Windows in new_server.ps1. */
 #include "new.h"
 
 #include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+static bool run_function(
+    struct wizard *wizard, struct new_server *server, const char *what, const char *function,
+    const char *first, const char *second, struct new_output *output)
+{
+    return wizard->on_windows
+               ? new_in_powershell(wizard, server, what, function, first, second, output)
+               : new_as_root(wizard, server, what, function, first, second, output);
+}
 
 /* Facts of a kind that the function reports replace the earlier ones of that kind. */
 static bool gather(
@@ -15,7 +25,7 @@ static bool gather(
     char *line, *rest;
     json_t *found;
 
-    if (!new_as_root(wizard, server, what, function, first, second, &output)) {
+    if (!run_function(wizard, server, what, function, first, second, &output)) {
         return false;
     }
     found = json_object();
@@ -140,5 +150,5 @@ bool new_systemctl(struct wizard *wizard, struct new_server *server, const char 
     char what[2 * NEW_WORD_SIZE];
 
     snprintf(what, sizeof what, "%s %s", verb, wizard->unit);
-    return new_as_root(wizard, server, what, "control_unit", verb, wizard->unit, &output);
+    return run_function(wizard, server, what, "control_unit", verb, wizard->unit, &output);
 }

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "live/node/frame.h"
 #include "live/node/node_script.h"
+#include "live/secret.h"
 #include "live/ssh/ssh_command.h"
 
 #include <errno.h>
@@ -168,7 +169,7 @@ bool new_trust_host(struct wizard *wizard, struct new_server *server)
     return new_fail(
         wizard, BATON_IO,
         "no ssh server answers at %s port %d. Check the address, and start sshd there or name its "
-        "port with --ssh-port",
+        "port with --ssh-port. On a Windows server run: Enable-PSRemoting -Force",
         server->address, ssh_port(wizard));
 }
 
@@ -176,31 +177,33 @@ bool new_trust_host(struct wizard *wizard, struct new_server *server)
 
 /* ssh takes a password only from a terminal or a program. The program is in memory, because /tmp
  * may be mounted noexec. */
-bool new_read_password(struct wizard *wizard)
+char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path)
 {
-    const char *path = wizard->args->password_file;
-    FILE *file;
-    size_t size = 0;
-    bool ok;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char line[SECRET_MAX + 1];
+    bool ok = fd >= 0 && secret_read_line(fd, line);
 
-    if (path == NULL) {
-        return true;
-    }
-    file = fopen(path, "re");
-    ok = file != NULL && getline(&wizard->password, &size, file) > 0;
     if (!ok) {
         baton_fail(
-            &wizard->error, BATON_INVALID, "--password-file %s: %s", path,
-            file == NULL ? strerror(errno) : "it is empty; put the password into its first line");
-    } else {
-        wizard->password[strcspn(wizard->password, "\r\n")] = '\0';
-        wizard->askpass = memfd_create("askpass", MFD_CLOEXEC);
-        dprintf(wizard->askpass, "%s", new_askpass_sh);
+            &wizard->error, BATON_INVALID, "%s %s: %s", flag, path,
+            fd < 0 ? strerror(errno) : "it is empty; put the password into its first line");
     }
-    if (file != NULL) {
-        fclose(file);
+    if (fd >= 0) {
+        close(fd);
     }
-    return ok;
+    return ok ? strdup(line) : NULL;
+}
+
+bool new_read_password(struct wizard *wizard)
+{
+    if (wizard->args->password_file == NULL) {
+        return true;
+    }
+    wizard->password =
+        new_read_password_file(wizard, "--password-file", wizard->args->password_file);
+    wizard->askpass = memfd_create("askpass", MFD_CLOEXEC);
+    dprintf(wizard->askpass, "%s", new_askpass_sh);
+    return wizard->password != NULL;
 }
 
 static void add_owned_option(struct ssh_words *words, char *option)

@@ -125,6 +125,7 @@ static void preflight_begin(struct preflight *preflight)
             .fencing_tokens = config_keeps_tokens(context->config, context->group[i].config),
             .certificates =
                 certificate_expiry_ask(preflight->expiry, context->group[i].config, &early) > 0,
+            .preflight = true,
             .etcd = preflight->etcd_health != NULL,
             .fact = say_fact,
             .on_change = on_check_changed,

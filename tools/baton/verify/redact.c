@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 #define DOMAIN_SID "S-1-5-21-"
+#define CAPITALS   "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define NAME_ENDS  "|\\,;:'\"\r\n"
 
 struct name {
@@ -143,12 +144,21 @@ void redact_name(struct redact *redact, const char *kind, const char *text)
     name_words(redact, kind, text, text != NULL ? strlen(text) : 0);
 }
 
-static bool is_upper(const char *word, size_t len)
+/* In capitals, as NetBIOS has it, and no word of a language: ACMEMX7, but not MULTICAST. */
+static bool looks_like_computer(const char *word, size_t len)
 {
-    while (len > 0 && islower((unsigned char)word[len - 1]) == 0) {
-        len--;
-    }
-    return len == 0;
+    return len > 3 && isupper((unsigned char)word[0]) != 0 && strncmp(word, "S-1-", 4) != 0 &&
+           strspn(word, CAPITALS "0123456789-_.") >= len && strspn(word, CAPITALS) < len;
+}
+
+/* Scripts print the name of a server after this word, at the start of a line. */
+static bool follows_label(const char *text, const char *at)
+{
+    static const char label[] = "computer ";
+    size_t len = sizeof label - 1, before = (size_t)(at - text);
+
+    return before >= len && strncmp(at - len, label, len) == 0 &&
+           (before == len || text[before - len - 1] == '\n');
 }
 
 void redact_learn(struct redact *redact, const char *text)
@@ -169,10 +179,8 @@ void redact_learn(struct redact *redact, const char *text)
             size_t part = strcspn(at, NAME_ENDS);
 
             name_words(redact, "folder", at, at[part] == '\\' ? part : len);
-        } else if (
-            len > 3 && isupper((unsigned char)*at) != 0 && is_upper(at, len) &&
-            strncmp(at, "S-1-", 4) != 0) {
-            name_words(redact, "host", at, len); /* as NetBIOS has it */
+        } else if (looks_like_computer(at, len) || follows_label(text, at)) {
+            name_words(redact, "host", at, len);
         }
         at += len > 0 ? len : 1;
     }

@@ -26,31 +26,16 @@ static void down(void)
     windows_down(&w, true);
 }
 
-/* ---- What any PowerShell does, a real one too ------------------------------------------------ */
+/* ---- Scripts --------------------------------------------------------------------------------- */
 
-static int all_ways(void)
-{
-    static int count;
+FIXTURE(.tear_down = down, .obstacle = windows_missing)
 
-    if (count == 0) {
-        count = windows_ways(WINDOWS_PWSH);
-    }
-    return count;
-}
-
-static int modelled_ways(void)
-{
-    return all_ways() < WINDOWS_PWSH ? all_ways() : WINDOWS_PWSH;
-}
-
-FIXTURE(.tear_down = down)
-
-TEST_EACH(output_errors_and_exit_code_come_back, all_ways())
+TEST_EACH(output_errors_and_exit_code_come_back, windows_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(&w, "Write-Output 'hällö ☃'; Write-Output 5");
     WINDOWS_EXPECT(w.a, WORLD_OK, "exit 0");
-    ck_assert_str_eq(w.a.out, _i == WINDOWS_PWSH ? "hällö ☃\n5\n" : "hällö ☃\r\n5\r\n");
+    ck_assert_str_eq(w.a.out, "hällö ☃\r\n5\n"); /* Out-String has the line ends of Linux. */
     windows_ask(
         &w, "[Console]::Out.Write('#baton'); [Console]::Error.WriteLine('ü'); exit 536870999");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 536870999: ü");
@@ -63,7 +48,7 @@ TEST_EACH(output_errors_and_exit_code_come_back, all_ways())
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 4");
 }
 
-TEST_EACH(one_process_answers_all_and_each_script_has_its_own_variables, all_ways())
+TEST_EACH(one_process_answers_all_and_each_script_has_its_own_variables, windows_ways())
 {
     char first[32];
 
@@ -76,7 +61,7 @@ TEST_EACH(one_process_answers_all_and_each_script_has_its_own_variables, all_way
     }
 }
 
-TEST_EACH(standard_input_is_the_script_s_own, all_ways())
+TEST_EACH(standard_input_is_the_script_s_own, windows_ways())
 {
     struct world_request request = windows_request(
         WINDOWS_SCRIPT("[Console]::Out.Write([Console]::In.ReadToEnd())"), DEADLINE_MS);
@@ -98,7 +83,7 @@ TEST_EACH(standard_input_is_the_script_s_own, all_ways())
     ck_assert_str_eq(w.a.out, "");
 }
 
-TEST_EACH(ten_megabytes_are_cut_and_the_next_answer_is_whole, all_ways())
+TEST_EACH(ten_megabytes_are_cut_and_the_next_answer_is_whole, windows_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(
@@ -126,7 +111,7 @@ static bool has_heard(void *arg)
     return heard[0] != '\0';
 }
 
-TEST_EACH(output_is_heard_as_it_comes, all_ways())
+TEST_EACH(output_is_heard_as_it_comes, windows_ways())
 {
     struct world_request request =
         windows_request(WINDOWS_SCRIPT("'drop'; Start-Sleep 600"), DEADLINE_MS);
@@ -141,7 +126,7 @@ TEST_EACH(output_is_heard_as_it_comes, all_ways())
     ck_assert_int_eq(w.a.count, 0);
 }
 
-TEST_EACH(a_process_that_is_late_is_replaced, all_ways())
+TEST_EACH(a_process_that_is_late_is_replaced, windows_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 400);
 
@@ -154,7 +139,7 @@ TEST_EACH(a_process_that_is_late_is_replaced, all_ways())
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-TEST_EACH(variables_and_secrets_are_set_for_one_command, all_ways())
+TEST_EACH(variables_and_secrets_are_set_for_one_command, windows_ways())
 {
     static const char script[] =
         "foreach ($name in @('PLAIN', 'HIDDEN')) { [Console]::Out.Write('<' + "
@@ -171,7 +156,7 @@ TEST_EACH(variables_and_secrets_are_set_for_one_command, all_ways())
     ck_assert_str_eq(w.a.out, "<><>");
 }
 
-TEST_EACH(an_order_is_checked_and_runs, all_ways())
+TEST_EACH(an_order_is_checked_and_runs, windows_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 6"), DEADLINE_MS);
 
@@ -184,7 +169,7 @@ TEST_EACH(an_order_is_checked_and_runs, all_ways())
 
 /* ---- Programs -------------------------------------------------------------------------------- */
 
-TEST_EACH(words_arrive_as_they_are, modelled_ways())
+TEST_EACH(words_arrive_as_they_are, windows_ways())
 {
     windows_up(&w, _i, false);
     RUN("args", "a b", "C:\\Program Files (x86)\\S\\", "\\\\NAS01\\Mail", "a&b|c", "", "ü☃", "^x",
@@ -198,7 +183,7 @@ TEST_EACH(words_arrive_as_they_are, modelled_ways())
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "word 2");
 }
 
-TEST_EACH(a_program_gets_any_bytes, modelled_ways())
+TEST_EACH(a_program_gets_any_bytes, windows_ways())
 {
     struct world_request request = windows_request((const char *const[]){"cat", NULL}, DEADLINE_MS);
     char input[1000];
@@ -214,17 +199,17 @@ TEST_EACH(a_program_gets_any_bytes, modelled_ways())
     ck_assert_mem_eq(w.a.out, input, sizeof input);
 }
 
-TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, modelled_ways())
+TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, windows_ways())
 {
     windows_up(&w, _i, false);
     RUN("powershell.exe", "-EncodedCommand", "dABoAHIAbwB3ACAAJwBhADwAYgAnAA=="); /* throw 'a<b' */
-    ck_assert_str_eq(w.a.detail, "exit 1: a<b");
-    ck_assert_str_eq(w.a.err, "a<b\n");
+    ck_assert_str_eq(w.a.detail, "exit 1: Exception: a<b");
+    ck_assert_str_eq(w.a.err, "Exception: a<b\n");
 }
 
 /* ---- Processes ------------------------------------------------------------------------------- */
 
-TEST_EACH(questions_at_once_share_one_process, modelled_ways())
+TEST_EACH(questions_at_once_share_one_process, windows_ways())
 {
     struct answer answers[20] = {{0}};
     struct world_request request =
@@ -255,7 +240,7 @@ static uint64_t begin_to_hang(struct answer *answer, bool acts)
     return id;
 }
 
-TEST_EACH(an_order_does_not_wait_behind_questions, modelled_ways())
+TEST_EACH(an_order_does_not_wait_behind_questions, windows_ways())
 {
     struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
     struct answer hung = {0}, queued = {0};
@@ -273,7 +258,7 @@ TEST_EACH(an_order_does_not_wait_behind_questions, modelled_ways())
     ck_assert_int_eq(hung.count + queued.count, 0);
 }
 
-TEST_EACH(a_question_does_not_time_out_behind_one_that_hangs, modelled_ways())
+TEST_EACH(a_question_does_not_time_out_behind_one_that_hangs, windows_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 6000);
     struct answer hung = {0};
@@ -284,7 +269,7 @@ TEST_EACH(a_question_does_not_time_out_behind_one_that_hangs, modelled_ways())
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-TEST_EACH(a_slow_start_outlives_the_question_that_caused_it, modelled_ways())
+TEST_EACH(a_slow_start_outlives_the_question_that_caused_it, windows_ways())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 100);
 
@@ -297,7 +282,7 @@ TEST_EACH(a_slow_start_outlives_the_question_that_caused_it, modelled_ways())
         windows_lua(&w, "return lab.server01.started .. ' ' .. lab.server01.scripts"), "1 1");
 }
 
-TEST_EACH(a_process_that_died_while_idle_costs_no_order, modelled_ways())
+TEST_EACH(a_process_that_died_while_idle_costs_no_order, windows_ways())
 {
     struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
 
@@ -313,7 +298,7 @@ TEST_EACH(a_process_that_died_while_idle_costs_no_order, modelled_ways())
     ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
 }
 
-TEST_EACH(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, modelled_ways())
+TEST_EACH(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, windows_ways())
 {
     struct answer cut = {0};
 
@@ -323,14 +308,17 @@ TEST_EACH(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, mo
     windows_lua(&w, "lab.restart(lab.server01)");
     fixture_wait(&w.f, &cut);
     WINDOWS_EXPECT(cut, WORLD_UNKNOWN, "server01");
-    WINDOWS_EXPECT(cut, WORLD_UNKNOWN, "restarted?");
+    /* A request that waits for output breaks; else the next one finds no shell. */
+    ck_assert_msg(
+        strstr(cut.detail, "connection broken") || strstr(cut.detail, "restarted?"), "%s",
+        cut.detail);
     answer_fini(&cut);
     windows_ask(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
     ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
 }
 
-TEST_EACH(a_cancelled_order_is_ended_there, modelled_ways())
+TEST_EACH(a_cancelled_order_is_ended_there, windows_ways())
 {
     windows_up(&w, _i, false);
     world_cancel(w.f.world, begin_to_hang(&w.a, true));
@@ -338,7 +326,7 @@ TEST_EACH(a_cancelled_order_is_ended_there, modelled_ways())
     ck_assert_int_eq(w.a.count, 0);
 }
 
-TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, modelled_ways())
+TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, windows_ways())
 {
     struct world_request order = windows_request(
         WINDOWS_SCRIPT("$f = [IO.File]::Open('C:\\x', 'Create', 'Write', 'None'); throw 'no'"),
@@ -351,7 +339,7 @@ TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, modelled_ways())
     windows_until(&w, "return lab.is_held(lab.server01, [[C:\\x]])", "false");
 }
 
-TEST_EACH(the_process_outlives_a_reload, modelled_ways())
+TEST_EACH(the_process_outlives_a_reload, windows_ways())
 {
     windows_up(&w, _i, false);
     windows_ask(&w, "exit 0");
@@ -361,7 +349,7 @@ TEST_EACH(the_process_outlives_a_reload, modelled_ways())
     ck_assert_str_eq(windows_lua(&w, "return lab.server01.started"), "1");
 }
 
-TEST_EACH(a_powershell_that_may_not_run_is_said, modelled_ways())
+TEST_EACH(a_powershell_that_may_not_run_is_said, windows_ways())
 {
     windows_up(&w, _i, false);
     windows_lua(&w, "lab.server01.faults = { defender = true }");
@@ -385,7 +373,7 @@ static void write_to_share(void)
     fixture_ask(&w.f, &request, &w.a);
 }
 
-TEST_EACH(the_share_needs_a_login_of_its_own, modelled_ways())
+TEST_EACH(the_share_needs_a_login_of_its_own, windows_ways())
 {
     windows_up(&w, _i, false);
     write_to_share();
@@ -404,7 +392,7 @@ TEST_EACH(the_share_needs_a_login_of_its_own, modelled_ways())
         windows_lua(&w, "return lab.server01.last_script:find('are $', 1, true)"), "nil");
 }
 
-TEST_EACH(a_wrong_password_of_the_share_is_tried_once, modelled_ways())
+TEST_EACH(a_wrong_password_of_the_share_is_tried_once, windows_ways())
 {
     windows_up(&w, _i, false);
     w.group.share_user = (char *)"NAS01\\mail";

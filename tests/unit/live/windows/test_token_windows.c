@@ -84,7 +84,7 @@ static void put_file(const char *suffix, const char *text)
     windows_lua(&w, chunk);
 }
 
-FIXTURE(.set_up = up, .tear_down = down)
+FIXTURE(.set_up = up, .tear_down = down, .obstacle = windows_missing)
 
 TEST(a_node_that_was_never_marked_has_epoch_0)
 {
@@ -177,8 +177,7 @@ TEST(a_lock_that_stays_says_nothing)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     windows_lua(
-        &w, "held = { key = 'c:\\\\programdata\\\\baton\\\\marks\\\\mail@server01.lock',"
-            "access = 'write', share = 'none' }; lab.server01.open[held] = held");
+        &w, "lab.hold(lab.server01, [[C:\\ProgramData\\Baton\\marks\\mail@server01.lock]])");
     ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "being used by another process") != NULL, "%s", a.detail);
@@ -308,15 +307,20 @@ TEST(a_newer_order_ends_an_older_one_that_still_runs)
 TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
 {
     order(STOP, 1, false, WORLD_OK);
-    windows_lua(&w, "lab.server01.registry[next(lab.server01.registry)]['1 12 5'] = ''");
     send_script("Start-Sleep 600", 0, false, race_ends);
     windows_until(&w, "return lab.server01.scripts", "2");
     send_script("Start-Sleep 600", 0, false, race_ends);
     windows_until(&w, "return lab.server01.scripts", "3");
+    windows_lua(
+        &w, "before = {} for number, session in pairs(require 'processes'.sessions) do "
+            "before[number] = true select(2, next(lab.server01.registry))"
+            "[('1 %d 5'):format(session.pid)] = '' end");
     order("exit 0", 2, true, WORLD_OK);
     ck_assert_str_eq(
-        windows_lua(&w, "return lab.server01.processes[8] and lab.server01.processes[12] and 2"),
-        "2");
+        windows_lua(
+            &w, "for number in pairs(before) do "
+                "if not require 'processes'.sessions[number] then return 'ended' end end"),
+        "nil");
 }
 
 TEST(a_stop_runs_if_the_node_cannot_remember)

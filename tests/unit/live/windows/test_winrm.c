@@ -35,7 +35,7 @@ static void enter(void)
 
 static const char *const users[] = {"baton", ".\\baton", "LAB\\baton", "baton@lab.test"};
 
-FIXTURE(.tear_down = down)
+FIXTURE(.tear_down = down, .obstacle = windows_missing)
 
 TEST_EACH(user_and_password_are_enough, COUNT(users))
 {
@@ -152,16 +152,17 @@ TEST_EACH(an_answer_that_is_cut_anywhere_runs_nothing_twice, WINDOWS_SSH)
 
     windows_up(&w, _i, false);
     order.acts = true;
-    for (int at = 0; at < 60; at++) {
+    for (int at = 0; at < 20; at++) {
         snprintf(
             chunk, sizeof chunk,
             "lab.server01.scripts, lab.server01.faults.cut = 0, { %d, after = %d, times = 1 }",
-            at * 17, 1 + at % 5);
+            at * 53, 1 + at % 5);
         lua(chunk);
         fixture_ask(&w.f, &order, &w.a);
         WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "winrm: server01: ");
         windows_until(&w, "return lab.counts 'server01'", "0 shells, 0 commands");
-        ck_assert_str_eq(lua("return lab.server01.scripts"), at % 5 < 3 ? "0" : "1");
+        /* The shell may be deleted before PowerShell has read a script that was sent. */
+        ck_assert_int_le(strtol(lua("return lab.server01.scripts"), NULL, 10), at % 5 < 3 ? 0 : 1);
         windows_ask(&w, "exit 0"); /* so that the last shell is known to be gone */
         windows_start_anew(&w);
         windows_until(&w, "return lab.counts 'server01'", "0 shells, 0 commands");

@@ -74,7 +74,7 @@ static const char *kdc_missing(void)
 {
     return access("/usr/sbin/krb5kdc", X_OK) != 0 || access("/usr/sbin/kadmin.local", X_OK) != 0
                ? "there is no krb5kdc, or no kadmin.local (tools/packages)"
-               : NULL;
+               : windows_missing();
 }
 
 FIXTURE(.set_up = up, .tear_down = down, .obstacle = kdc_missing)

@@ -23,6 +23,7 @@ static const struct {
     {"D:\\Our Customers\\Acme, .\\hmueller, Contoso\\jsmith",
      "D:\\folder1 folder2\\account1, .\\folder3, domain1\\account2", false},
     {"no such node, but ACMEMX7; by NTLM", "no such node, but host1; by NTLM", false},
+    {"computer ZEUS\nmode MULTICAST on zeus", "computer host1\nmode MULTICAST on host1", false},
     {"mx1-old host-10.9.0.8 02-BF-0A-09-00-64", "node1-old host-address1 address2", false},
     {"[IO.File]::Delete('mx1.corp.org') # mx1", "[IO.File]::Delete('node1.zone1.example') # mx1",
      true},

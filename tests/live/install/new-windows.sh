@@ -1,0 +1,133 @@
+#!/bin/bash
+# `baton new` on modelled Windows hosts: from two servers and an account to a guarded pair, with no XML written by hand.
+# shellcheck disable=SC2317,SC2016  # The parts are called by their names. A name has a dollar.
+# shellcheck source=tests/able
+. "$(dirname "$0")/../../able" expect
+# shellcheck source=tests/live/support/windows-test
+. "$(dirname "$0")/../support/windows-test" "$@"
+in_parts existing_mail finished_pair any_service
+hosts_start && hosts_as_documented && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
+# Only the folders of this test stay, and a group that is turned off.
+sed -i '/<group/,/<\/group>/d; /<secret/d' "$work/baton.xml"
+sed -i '$d' "$work/baton.xml"
+cat >>"$work/baton.xml" <<END
+  <group name="other"><smartermail failover-config="off.xml"/><resources><unit name="x"/></resources>
+    <node name="x" address="127.0.0.9"><ssh/></node></group>
+</baton>
+END
+echo '<f><IsEnabled>False</IsEnabled><FailoverIPAddress/><SharedSystemFilesPath/></f>' >"$work/off.xml"
+cp "$work"/policies/*.lua "$work/"
+password=$work/utf16
+{ printf '\xff\xfe' && printf 'pa ss"w\r\n' | iconv -t UTF-16LE; } >"$password"
+printf '\xef\xbb\xbf%s\r\n' "$(cat "$work/share.secret")" >"$work/bom"
+share_login=(--share-user 'NAS01\mail' --share-password-file "$work/bom")
+
+new() {
+    baton new --config "$work/baton.xml" --servers 127.0.0.2,127.0.0.3 --user baton --password-file "$password" --yes "$@" \
+        </dev/null 2>&1 | tee "$work/last"
+    return "${PIPESTATUS[0]}"
+}
+refuses() { ! new "${@:2}" && says "$1"; } # TEXT OPTION…
+has() { grep -F -- "$1" "$work/baton.xml" || { cat "$work/baton.xml" && false; }; }
+left_nothing() { ! grep '"mail' "$work/baton.xml" && ! ls "$work"/mail-*; }
+answer_new() {
+    expect - <<END | tee "$work/last"
+set timeout 240
+proc answer {question text} { expect \$question { send -- "\$text\r" } timeout { exit 1 } eof { exit 1 } }
+spawn $build/tools/baton/baton new --config $work/baton.xml
+answer "Which servers" 127.0.0.2,127.0.0.3
+answer "which administrator" baton
+answer "Password of baton" {pa ss"w}
+answer {Which service\? ?MailService} ""
+answer {clients use\? ?127.0.0.100} ""
+answer "Which share" {\\\\NAS01\\SmarterMail}
+answer "Which account" {NAS01\\mail}
+answer "Password of" {$(cat "$work/share.secret")}
+answer "self-fencing on" y
+answer "Name of the group" ""
+answer "take it over" y
+answer "Go ahead" y
+expect eof
+exit [lindex [wait] 3]
+END
+    return "${PIPESTATUS[0]}"
+}
+answer_migrate() { printf 'y\n%.0s' {1..9} | script -qefc "$build/tools/baton/baton migrate mail --config $work/baton.xml" /dev/null; }
+
+# Nothing has the name that the source document gives it.
+existing_mail() {
+    change 'local P = [[D:\Apps\SmarterMail\Service]]
+        lab.shares[ [[\\NAS01\SmarterMail]] ].files = {}
+        for i, host in ipairs(lab.list) do
+            local service = host.services.MailService
+            host.nlb.interface, host.pools = "Ethernet " .. i, { ["Web Mail"] = "Started" }
+            host.bindings, service.start = { "127.0.0.100:80:mail.example.org" }, "Automatic"
+            service.path, service.status = P .. [[\MailService.exe]], "Running"
+            table.remove(host.ports, 2)
+            lab.fill(host, { [P .. [[\failoverConfig.xml]] ] = "<f><IsEnabled>False</IsEnabled></f>",
+                [P .. [[\domainlist.xml]] ] = [[<d><domain path="E:\Mail\Domains\a.test"/></d>]],
+                [ [[E:\Mail\Domains\a.test\1.grp]] ] = "mail" })
+        end'
+    require "1: baton new, on a terminal" answer_new
+    [ -z "${BATON_TEST_SHOW:-}" ] || cat "$work/last"
+    ok "it names the cluster and the interfaces" says "127.0.0.100/8 Ethernet 1, 127.0.0.100/8 Ethernet 2"
+    ok "and the site" says "the IIS site SmarterMail in the pool Web Mail"
+    ok "and leads to migrate" says "baton migrate mail"
+    ok "the nodes have their computers' names" has '<node name="server02" address="127.0.0.3"'
+    ok "no password is in the configuration" not has 'pa ss'
+    ok "the standby is stopped, and nothing starts at boot" is 'local one, two = lab.server01.services.MailService,
+        lab.server02.services.MailService lab.two = nil return one.status .. one.start .. two.status .. two.start' RunningManualStoppedManual
+    require "2: baton migrate" answer_migrate
+    start_batond
+    require "3: batond guards the pair" wait_for 120 is_guarded server01
+    ok "and is armed" wait_for 120 status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
+    change 'lab.power_off(lab.server01)'
+    ok "a dead server is replaced" wait_for 180 serves server02
+}
+
+finished_pair() {
+    echo wrong >"$work/wrong"
+    password=$work/wrong ok "a refused account gets advice about UAC" refuses LocalAccountTokenFilterPolicy
+    ok "and is tried once" is 'return #lab.refusals' 1
+    change 'lab.server02.nlb.state = "Started"'
+    ok "two started NLB nodes" refuses "On the standby, run: Stop-NlbClusterNode"
+    change 'lab.server02.nlb.state, lab.server02.nlb.address = "Stopped", nil'
+    ok "a server outside the cluster" refuses "server02 is not in the NLB cluster 127.0.0.100"
+    change 'lab.server02.nlb.address, lab.server02.nlb.initial = "127.0.0.100", "Started"
+        lab.server02.services.MailService.start = "Automatic"'
+    ok "a failed check" refuses "Set-NlbClusterNode -InitialHostState Stopped" --take-over "${share_login[@]}"
+    ok "takes all back" left_nothing
+    ok "on the server too" is 'return lab.server02.services.MailService.start' Automatic
+    change 'lab.server02.nlb.initial = "Stopped"'
+    start_batond
+    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    ok "a pair that works needs only the servers and the accounts" new --take-over "${share_login[@]}"
+    ok "it is guarded" says "mail is guarded"
+    ok "with the share of its failoverConfig.xml" has '<share path="\\NAS01\SmarterMail" user="NAS01\mail"'
+    ok "nothing was touched" changes_are ""
+    ok "a second group for it is refused" refuses "guards MailService on server01 already" second
+}
+
+any_service() {
+    change 'lab.delays.address_check = 3
+        for i, host in ipairs(lab.list) do
+            host.nlb.address, host.nlb.state, host.pools, host.nlb.interface = nil, "Stopped", {}, "Ethernet"
+            host.services = { ["MSSQL$ERP"] = { status = i == 1 and "Running" or "Stopped", start = "Automatic",
+                display = "SQL Server (ERP)", path = [["C:\Program Files\SQL\sqlservr.exe" -sERP]] } }
+            host.ports = { { address = "0.0.0.0", port = 1433, service = "MSSQL$ERP" } }
+        end'
+    start_batond
+    require "batond runs" wait_for 20 test -S "$work/control.sock"
+    ok "an unknown service" refuses "server01 has no service Nothing" --unit Nothing
+    require "any service, without NLB" new --unit 'SQL Server (ERP)' --address 127.0.0.100 --take-over
+    ok "it has the resource list of Linux" has '<address ip="127.0.0.100/8" interface="Ethernet"/>'
+    ok "with the service and its port" has '<service name="MSSQL$ERP" port="1433"/>'
+    ok "a drill" ask drill MSSQL --wait
+    change 'lab.log, lab.server01.faults["start-service"] = {}, "denied" lab.crash(lab.server01, "MSSQL$ERP")'
+    ok "a service that can't be restarted moves, with its address" wait_for 180 has_changed \
+        "server01: address 127.0.0.100 removed.*server02: address 127.0.0.100/8 added; server02: service MSSQL.ERP Running"
+}
+
+$part
+ok "the service never ran on both" never_two
+finish

@@ -1,0 +1,99 @@
+#!/bin/bash
+# Windows with its real times and habits, and the shipped policy with its default settings.
+# One habit alone: part=NAME habits.sh BUILD_DIRECTORY
+# shellcheck disable=SC2317  # The parts are called by their names.
+# shellcheck source=tests/live/support/windows-test
+. "$(dirname "$0")/../support/windows-test" "$@"
+in_parts stop_pending ports_open_late host_name recovery_action reboot slow_stop dead_peer
+hosts_start && hosts_as_documented && change 'lab.open_ports()' || exit 1
+
+guard() {
+    hosts_configure
+    start_batond
+    require "the pair is guarded" wait_for 180 is_guarded server01
+    let_next_part_begin
+}
+somebody_serves() { is 'return lab.serving() ~= ""' true; }
+has_started_once() { is 'return select(2, table.concat(lab.log):gsub("MailService Running", ""))' 1; }
+has_event() { grep -q "$1" "$work/batond.log"; }
+
+stop_pending() {
+    guard
+    change 'lab.server01.faults = { ["stop-service"] = "hung", hung_service = true }'
+    require "a service that hangs in StopPending is killed" wait_for 360 has_changed "process of MailService killed"
+    change 'lab.server01.faults = {}'
+    ok "and a server serves again" wait_for 120 somebody_serves
+}
+
+# The pool needs 90 s for its stop here, as in every part.
+ports_open_late() {
+    guard
+    change 'lab.delays.ports_open = 45'
+    ok "a move to a service whose ports open after 45 s" ask failover mail --wait
+    ok "ends with server02 serving" serves server02
+    ok "after one start" has_started_once
+    ok "the pool was not awaited" is 'return lab.server01.pools.SmarterMail' Stopping
+    change 'lab.delays.ports_open = 5'
+    ok "server01 is a standby while its pool stops" wait_for 60 is_guarded server02
+    ok "and can take the service back" ask failback mail --wait
+}
+
+host_name() {
+    local scripts
+    change 'for _, host in pairs(lab.hosts) do host.bindings = { "127.0.0.100:80:mail.example.org" } end'
+    guard
+    preflight
+    ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
+    ok "and names the setting" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
+    ok "batond sees the probe fail" wait_for 60 has_event 'text="web unknown → fail'
+    scripts=$(lua 'return lab.server01.scripts')
+    ok "it goes on for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
+    ok "and leaves the healthy server alone" changes_are ""
+    hosts_configure web_host=mail.example.org
+    preflight
+    ok "with that setting preflight passes" all_pass
+}
+
+recovery_action() {
+    change 'for _, host in pairs(lab.hosts) do host.services.MailService.recovery_s = 60 end'
+    guard
+    change 'lab.crash(lab.server01, "MailService")'
+    require "a crashed service is restarted" wait_for 150 has_event 'restart.* done'
+    require "and guarded" wait_for 60 is_guarded server01
+    change 'lab.crash(lab.server01, "MailService")'
+    ok "after the second crash server02 serves" wait_for 120 serves server02
+    ok "the time of the recovery action passes" wait_for 90 is 'return lab.server01.services.MailService.restart_at' nil
+    ok "without a start" is 'return lab.server01.services.MailService.status' Stopped
+}
+
+reboot() {
+    guard
+    change 'lab.power_off(lab.server01) lab.power_on(lab.server01)'
+    require "the active server reboots" wait_for 200 is 'return lab.server01.faults.down' nil
+    ok "a server serves soon afterwards" wait_for 60 somebody_serves
+    ok "and stays active" wait_for 90 is_guarded "$(lua 'return lab.serving()')"
+    ok "after one start" has_started_once
+}
+
+slow_stop() {
+    guard
+    change 'lab.delays.stop = 75'
+    ok "baton failover --wait outlasts a stop of 75 s" ask failover mail --wait
+    ok "server02 serves" serves server02
+    ok "nothing was killed" not has_changed killed
+}
+
+dead_peer() {
+    guard
+    change 'lab.delays.rpc_timeout = 3600 lab.power_off(lab.server01)'
+    require "a dead server blocks the failover" wait_for 180 status_is '.blocked | tostring | test("unconfirmed")'
+    ask confirm-stopped mail server01 --reason test >/dev/null
+    ok "no NLB cmdlet on server02 waits for it" wait_for 120 serves server02
+    preflight
+    ok "nor does one of preflight" found ok nlb-rules server02
+}
+
+$part
+[ -z "${BATON_TEST_SHOW:-}" ] || cat "$work/batond.log"
+ok "the service never ran on both" never_two
+finish

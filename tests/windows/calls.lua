@@ -1,0 +1,143 @@
+-- Calls from the stand-ins into the model. Each runs in a coroutine, so that it can take time.
+--
+-- A reply is the list { output, "done", value }, { output, "error", { message, kind, code } } or
+-- { output, "wait", milliseconds, ticket }. After a wait the caller asks for the rest with its ticket.
+-- A value is sent as a letter for its type, a number, a colon and its content; stand-ins/Model.cs reads that.
+
+local calls = {}
+
+--- By name: function(host, ...) for the .NET types, and function(host, parameters) for the cmdlets. The names of
+--- cmdlets and of their parameters are in lower case.
+calls.functions, calls.cmdlets = {}, {}
+
+--- "class: property" for each property that the hosts' objects lack.
+calls.lacks = {}
+
+local running, waiting, last_ticket = nil, {}, 0
+
+--- The session of the PowerShell that calls; nil if a test asks.
+function calls.session()
+    return running and running.session
+end
+
+--- Wait; without `seconds`, for ever.
+function calls.sleep(seconds)
+    coroutine.yield(math.ceil(math.min(seconds or math.huge, 86400) * 1000))
+end
+
+--- Write a value to the cmdlet's output.
+function calls.write(value)
+    table.insert(running.output, value)
+end
+
+--- Throw a .NET exception. `kind` is its class without "Exception"; `code` is an error number of Windows.
+function calls.throw(message, kind, code)
+    error({ message, kind or "InvalidOperation", code or 0 }, 0)
+end
+
+--- Throw a cmdlet's error.
+function calls.fail(format, ...)
+    calls.throw(format:format(...))
+end
+
+local function typed(letter, number, content)
+    return setmetatable({}, { __index = { encoded = ("%s%d:%s"):format(letter, number, "") .. (content or "") } })
+end
+
+local function encode(value)
+    if type(value) == "string" then
+        return "s" .. #value .. ":" .. value
+    elseif type(value) == "number" then
+        return ("i%d:"):format(value)
+    elseif type(value) ~= "table" then
+        return value == nil and "n0:" or value and "y1:" or "y0:"
+    elseif value.encoded then
+        return value.encoded
+    end
+    local parts = {}
+    for i = 1, value.n or #value do
+        parts[i] = encode(value[i])
+    end
+    return "l" .. #parts .. ":" .. table.concat(parts)
+end
+
+function calls.bytes(text) return typed("b", #text, text) end
+function calls.time(ticks) return typed("t", ticks) end
+function calls.enum(name, number) return typed("e", number, encode(name)) end
+function calls.account(name) return typed("a", 0, encode(name)) end
+
+--- An object with these properties. `text` is what it becomes in a string.
+function calls.object(class, properties, text)
+    local parts = {}
+    for name, value in pairs(properties) do
+        parts[#parts + 1] = not calls.lacks[class .. ": " .. name] and encode(name) .. encode(value) or nil
+    end
+    return typed("o", #parts, encode(text or class) .. table.concat(parts))
+end
+
+local function advance(call, ...)
+    running, call.output = call, {}
+    local ok, value = coroutine.resume(call.thread, ...)
+    running = nil
+    if not ok and type(value) ~= "table" then -- The model itself is wrong, which no script may hide.
+        io.stderr:write("windows_lab: ", debug.traceback(call.thread, value), "\n")
+        error(value, 0)
+    elseif coroutine.status(call.thread) == "dead" then
+        return encode { call.output, ok and "done" or "error", value, n = 3 }
+    end
+    last_ticket = last_ticket + 1
+    waiting[last_ticket] = call
+    return encode { call.output, "wait", value, last_ticket }
+end
+
+function calls.start(session, name, arguments)
+    local thread = coroutine.create(assert(calls.functions[name], name))
+    return advance({ session = session, thread = thread }, session.host, table.unpack(arguments, 1, 5))
+end
+
+function calls.resume(ticket)
+    local call = waiting[ticket]
+    waiting[ticket] = nil
+    return advance(call)
+end
+
+-- host.faults[cmdlet] is "denied", "hung", or the seconds that the cmdlet takes.
+function calls.apply_fault(host, name)
+    local fault = host.faults[name]
+    if fault == "denied" then
+        calls.fail("Access is denied.")
+    elseif type(fault) == "number" then
+        calls.sleep(fault)
+    elseif fault == "hung" then
+        host.in_trouble = name
+        calls.sleep()
+    end
+end
+
+local function format_cmdlet(name, parameters)
+    local words = {}
+    for key, value in pairs(parameters) do
+        if not key:find "^Error" and key ~= "Credential" then
+            local text = type(value) == "table" and table.concat(value, " ") or tostring(value)
+            text = key ~= "Words" and text:find "[ ']" and '"' .. text .. '"' or text
+            words[#words + 1] = key == "Words" and text or "-" .. key .. (value == true and "" or " " .. text)
+        end
+    end
+    table.sort(words)
+    return table.concat({ name, table.unpack(words) }, " ")
+end
+
+function calls.functions.cmdlet(host, name, parameters)
+    local args = {}
+    for key, value in pairs(parameters) do
+        args[key:lower()] = value
+    end
+    host.lab.trace(host, format_cmdlet(name, parameters))
+    name = name:lower()
+    if not name:find "^st%l+%-service$" then -- Their faults belong to the service.
+        calls.apply_fault(host, name)
+    end
+    return calls.cmdlets[name](host, args)
+end
+
+return calls
