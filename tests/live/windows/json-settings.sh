@@ -43,6 +43,10 @@ in_use() {
     change 'set_failover(false)'
     preflight
     ok "settings that it can read are checked" found fail failover-config server01 "IsEnabled false → True"
+    change 'set_failover(true) local path = P .. [[\Settings\failoverConfig.json]]
+        fill { [path] = (at(path):gsub([[\\Service\\Settings]], "")) }'
+    preflight
+    ok "and so is the folder on the share" found fail failover-config server01 'SmarterMail → \\NAS01\SmarterMail\Service'
     change 'set_failover(true)'
     hosts_configure 'failover_file=C:\Program Files (x86)\SmarterTools\SmarterMail\Service\Settings\failoverConfig.json'
     preflight
@@ -84,6 +88,7 @@ migration() {
 }
 
 unknown_format() {
+    change 'fill { [P .. [[\mailconfig.xml]] ] = "<left-by-an-upgrade/>" }'
     ok "migrate asks for the switch" runs_until migrate "On each server, turn failover on"
     change 'fill { [ [[C:\SmarterMail\Domains\a.test\late.grp]] ] = "SmarterMail was started too early" }'
     ok "mail that came to the old disk meanwhile is found" stops_with migrate 'SmarterMail has written to C:\SmarterMail'

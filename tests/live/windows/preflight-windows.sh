@@ -232,4 +232,14 @@ ok "no check asks for the share" [ "$(jq '[.groups[0].checks[].name] | map(selec
     . == "account" or . == "paths")) | length' "$work/result.json")" = 0 ]
 ok "others are made" found ok nlb-mode server01
 
+with_probes() { # LUA: fields of a policy
+    echo "return policy { resources = { require('windows').service { 'MailService' } }, $1 }" >"$work/policies/own.lua"
+    sed -i '/<set /d; s,smartermail-nlb.lua,own.lua,; s,<resources>.*</resources>,,' "$work/baton.xml"
+    preflight
+}
+with_probes 'probes = { extra = probe.tcp { port = 9 } }, warn_only = { "extra" }'
+ok "a probe that only warns does not fail the check" found ok probes server01 "not passed: extra"
+with_probes 'probes = { slow = probe.custom { timeout = 0.2, run = function() sleep(5) return true end } }'
+ok "a probe has its timeout, as in batond" found unknown probes server01 "slow: timed out"
+
 finish

@@ -220,8 +220,12 @@ static void add_own_keys(struct ssh_words *words)
     size_t i, j;
 
     for (i = 0; users[0] != NULL && i < 2; i++) {
-        const struct passwd *user = getpwnam(users[i]);
+        struct passwd entry, *user = NULL;
+        char buffer[4096];
 
+        if (getpwnam_r(users[i], &entry, buffer, sizeof buffer, &user) != 0) {
+            continue;
+        }
         for (j = 0; user != NULL && j < sizeof names / sizeof names[0]; j++) {
             char *path = text_format("-i%s/.ssh/%s", user->pw_dir, names[j]);
 
