@@ -117,7 +117,7 @@ check "mail data that should be on the share and are not: refused" exits 1 migra
 check "and named" printed "$MAIL/Domains"
 lab_on server01 cp -a "$MAIL/." $LAB_SHARE/
 check "mail data that are on the share: not copied" exits 1 migrate --yes
-check "and says so" printed "already ok   8/26 mail data to the share, while mail goes on, server01: the mail data are on the share"
+check "and says so" printed "already ok   9/29 mail data to the share, while mail goes on, server01: the mail data are on the share"
 
 # ---- A share that was not empty ----------------------------------------------------------------------
 

@@ -200,11 +200,11 @@ static char *ask_windows_password(struct wizard *wizard, const char *user, const
 {
     char question[2 * NEW_WORD_SIZE];
 
-    snprintf(question, sizeof question, "Password of %s", user);
+    snprintf(question, sizeof question, "Password of %s%s", user, new_can_ask(wizard) ? "" : "?");
     if (new_can_ask(wizard)) {
         return new_ask_password(wizard, question);
     }
-    needs_flag(wizard, strcat(question, "?"), flag);
+    needs_flag(wizard, question, flag);
     return NULL;
 }
 

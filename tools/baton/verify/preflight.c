@@ -163,15 +163,16 @@ static void preflight_end(struct preflight *preflight)
 
 static json_t *result_of(const struct preflight *preflight)
 {
+    const struct context *context = preflight->context;
     json_t *groups = json_array();
     bool ok = true;
     int i;
 
-    for (i = 0; i < preflight->context->n_groups; i++) {
+    for (i = 0; i < context->n_groups; i++) {
         const struct run *run = &preflight->run[i];
-        json_t *group = json_pack("{s:s}", "group", run->group->config->name);
+        json_t *group = json_pack("{s:s}", "group", context->group[i].config->name);
         json_t *checks =
-            control_json_readiness(run->readiness, run->group->state, preflight->context->world);
+            control_json_readiness(run->readiness, context->group[i].state, context->world);
 
         ok = ok && bool_at(checks, "ok");
         json_object_update(group, checks);
