@@ -46,7 +46,7 @@ change 'lab.fill(lab.server01, { [M .. "\\Domains\\a.test\\Users\\new.eml"] = "n
         remove(lab.server01, M .. "\\Domains\\a.test\\Users\\7.eml")
     end'
 
-ok "told so, it goes on to the licence" ends 1 migrate --yes
+ok "told so, it goes on to the licence" to_licence
 ok "and asks for it" says "the licence on server02: this is for you to do"
 ok "the paths it sees itself" says 'the paths on server02: \\NAS01\SmarterMail\Service has the system files'
 ok "what came, went and changed meanwhile did so on the share" is "$SAME_MAIL" 53
@@ -153,9 +153,9 @@ lua 'return all()' >"$work/before.odd"
 lua 'return all("hosts")' >"$work/before.odd.hosts"
 ok "odd folders: a dry run" ends 0 migrate --dry-run
 ok "odd folders: it changed nothing" is_as "$work/before.odd"
-ok "odd folders: to the downtime" ends 1 migrate --yes
+ok "odd folders: to the downtime" to_downtime
 ok "odd folders: all mail is on the share" is "$SAME_MAIL" 53
-ok "odd folders: on to the licence" ends 1 migrate --yes
+ok "odd folders: on to the licence" to_licence
 ok "odd folders: server02 serves" serves server02
 ok "odd folders: paths are rewritten" is 'return at(S .. "\\Service\\domainlist.xml"):gsub("&apos;", "'"'"'") == domainlist(S, "\\")
     and at(S .. "\\Service\\mailconfig.xml"):gsub(("&apos;"):gsub(".", "%0\0"), "'"'"'\0") == mailconfig(S)' true
@@ -175,9 +175,9 @@ fresh
 change 'lab.fill(lab.server01, { ["E:\\System Volume Information\\x"] = "x", ["E:\\Service\\not mail"] = "x" })
     lab.server01.denied["E:\\System Volume Information"] = true
     lab.fill(lab.server01, { [S .. "\\$RECYCLE.BIN\\old"] = "x" })'
-ok "a whole drive: to the downtime" ends 1 migrate --yes
+ok "a whole drive: to the downtime" to_downtime
 change 'lab.server01.files["e:\\spool\\1.eml"] = nil'
-ok "a whole drive: on to the licence" ends 1 migrate --yes
+ok "a whole drive: on to the licence" to_licence
 ok "a whole drive: the mail is there" is 'return at(S .. "\\Domains\\a.test\\Users\\50.eml")' "mail 50"
 ok "a whole drive: what went is gone" is 'return at(S .. "\\Spool\\1.eml")' nil
 ok "a whole drive: what is not mail stays" is \
@@ -193,7 +193,7 @@ change 'big = function(root) local out = {} for i = 1, 20000 do
         out[i] = ("<d n=\"%d\" path=\"%s\\Domains\\d%d.test\">ü</d>\r\n"):format(i, root, i) end
         return "<domains>\r\n" .. table.concat(out) .. "</domains>" end
     lab.fill(lab.server01, { [P .. "\\domainlist.xml"] = big(M) })'
-ok "to the downtime" ends 1 migrate --yes
+ok "to the downtime" to_downtime
 ok "and on" ends 1 migrate --yes
 ok "all of it is rewritten" is 'return at(S .. "\\Service\\domainlist.xml") == big(S)' true
 ok "nothing is left open" clean_hosts
@@ -359,7 +359,7 @@ change 'lab.server01.faults = { down = true }'
 ok "the host goes down in it" begun_ends 1
 ok "nothing was started elsewhere" stopped server02
 change 'lab.server01.faults = {} lab.server01.services.MailService.status = "Running"'
-ok "when it is back, it goes on to the licence" ends 1 migrate --yes
+ok "when it is back, it goes on to the licence" to_licence
 ok "server02 serves alone" serves server02
 ok "nothing is left open, and two never served after all that" clean_hosts
 ok "and all can be taken back" taken_back
