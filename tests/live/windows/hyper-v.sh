@@ -27,7 +27,7 @@ configure() {
   $(hosts_secrets)<secret name="wrong" file="$work/share.secret"/>
   <group name="mail">
     <resources><service name="MailService" port="25" expect="220"/></resources><marks keep="no"/>
-    <fence kind="hyper-v" timeout="12">
+    <fence kind="hyper-v" timeout="30">
       <host name="hv01" address="127.0.0.4"><winrm user="baton" password="$1" port="$port"/></host>
       <host name="hv02" address="127.0.0.5"><winrm user="baton" password="windows" port="$port"/></host>
       <set node="server01" name="host" value="hv01"/>
