@@ -6,7 +6,7 @@ return scenario "the stop of the NLB node hangs, and the other node does it" {
     at(60, crash_service("server01", "MailService")),
     expect.said {
         "stop NLB node on server01: ",
-        "server02: powershell.exe … { $node | Stop-NlbClusterNode",
+        "server02: powershell.exe … { Stop-NlbClusterNode",
         "fence: stop its NLB node on server01: ok: its NLB node is stopped, as server02 says",
         "server02 is granted the baton",
     },

@@ -122,7 +122,7 @@ TEST(all_is_so)
     cli_run(cli_here("preflight mail"));
     cli_ends(0);
     cli_says(
-        "mail  15 of 15 passed\n\ngroup  server01  server02  \n"
+        "mail  17 of 17 passed\n\ngroup  server01  server02  \n"
         " ok                        there are two servers or more: 2 servers: server01, server02\n"
         " ok                        the clients' address is not a server's own address: "
         "10.9.0.100, and 2 server addresses\n"
@@ -132,6 +132,7 @@ TEST(all_is_so)
         "         ok        ok      clock: it is\n"
         "         ok        ok      share: it is\n"
         " ok                        share-same: it is\n"
+        "         ok        ok      probes: it is\n"
         " ok                        it is decided what happens to a server that is out of reach: "
         "hold: nothing moves until you confirm that it is off (baton confirm-stopped)\n"
         " ok                        the policy was explored as it is now: on 20");
@@ -147,7 +148,7 @@ TEST(what_is_not_so_has_its_advice)
     cli_put("share/blind-whole", "");
     cli_run(cli_here("preflight mail"));
     cli_ends(1);
-    cli_says("mail  13 of 15 passed, 1 failed, 1 unknown\n");
+    cli_says("mail  15 of 17 passed, 1 failed, 1 unknown\n");
     cli_says("         ok        NO      the thing is there\n"
              "                           server02: it says \"no\" & <no>\n"
              "                           do this: put it there\n"
@@ -173,8 +174,8 @@ TEST(a_terminal_gets_signs_and_progress)
     cli_put("share/no-whole", "");
     cli_run_on(120, cli_here("preflight mail"));
     cli_ends(1);
-    cli_says("\r\033[K\033[33m▸\033[0m 1 of 15  ");
-    cli_says("\r\033[K\033[33m▸\033[0m 15 of 15  ");
+    cli_says("\r\033[K\033[33m▸\033[0m 1 of 17  ");
+    cli_says("\r\033[K\033[33m▸\033[0m 17 of 17  ");
     cli_says("\033[32m ✓ \033[0m");
     cli_says("\033[31m ✗ \033[0m");
 }
@@ -338,7 +339,7 @@ TEST(among_peers_only_this_node)
     make_facts();
     cli_run(cli_here("preflight mail"));
     cli_ends(1); /* no etcd runs */
-    cli_says("mail  12 of 16 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
+    cli_says("mail  13 of 17 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
     cli_says("etcd has not listed its members");
     cli_says(" ok              the policy was explored as it is now: on 20");
     cli_says("can't stop the service, so two could write to the share");
@@ -366,7 +367,7 @@ TEST(json_is_the_contract)
     ck_assert(json_is_false(json_object_get(check, "ok")));
     ck_assert(json_is_string(json_object_get(check, "at")));
     checks = json_object_get(check, "checks");
-    ck_assert_int_eq(json_array_size(checks), 15);
+    ck_assert_int_eq(json_array_size(checks), 17);
     check = json_array_get(checks, 3);
     ck_assert_str_eq(json_string_value(json_object_get(check, "name")), "own");
     ck_assert_str_eq(json_string_value(json_object_get(check, "title")), "the thing is there");

@@ -144,7 +144,7 @@ TEST(goes_on_where_it_stopped_and_then_has_nothing_to_do)
     cli_run(cli_here("init mail --yes"));
     cli_ends(0);
     cli_says("done         5/7 told to be done: confirmed by you\n");
-    cli_says("All is done. Next: baton preflight mail");
+    cli_says("All is done. Now let batond guard mail");
     story_is("do one\ndo two\ndo copy\ndo bare\ndo last\n");
     cli_run(cli_here("init mail")); /* nothing to begin: it needs no yes */
     cli_ends(0);
