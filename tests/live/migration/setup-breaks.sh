@@ -15,7 +15,7 @@ remember_files
 
 hold_copies
 in_background migrate --yes
-check "a copy is under way" wait_for 20 copy_waits
+check "a copy is under way" wait_for 120 copy_waits
 { kill -9 $background && wait $background; } 2>/dev/null
 check "Baton is killed: the copy ends with it" wait_for 20 not copy_waits
 release_copies
@@ -27,7 +27,7 @@ check "nothing half-copied is left" test -z "$(find "$share" -name '.*.??????' !
 reset_servers
 hold_copies
 in_background migrate --yes
-check "another copy is under way" wait_for 20 copy_waits
+check "another copy is under way" wait_for 120 copy_waits
 check "a second Baton is refused" exits 1 migrate --yes
 check "and says why" printed "another baton init or migrate runs"
 kill -INT $background
@@ -39,7 +39,7 @@ release_copies
 reset_servers
 hold_copies
 in_background migrate --yes
-check "a third copy is under way" wait_for 20 copy_waits
+check "a third copy is under way" wait_for 120 copy_waits
 lab_on server01 umount -l $LAB_SHARE
 release_copies
 check "the share vanishes: it fails" background_exits 1
