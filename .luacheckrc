@@ -31,16 +31,16 @@ for _, name in ipairs { "address", "control", "scale" } do
     files["tests/bench/" .. name .. ".lua"] = closed(seen_by_policies)
 end
 local seen_by_scenarios = {
-    "scenario", "set", "serving", "at", "step", "ends", "expect",
+    "scenario", "set", "running", "at", "step", "ends", "expect",
     "crash", "hang", "recover", "crash_service", "hang_service", "recover_service", "refuse_stop", "refuse_start",
-    "obey", "bring_up", "bring_down", "cut", "lossy", "slow", "mend", "lose_share", "read_only_share",
+    "obey", "bring_up", "bring_down", "cut", "lossy", "slow", "restore_link", "lose_share", "read_only_share",
     "restore_share", "jump_clock", "drift_clock", "action_fails", "action_slow", "action_lies", "action_denies",
     "action_works", "fence_fails", "fence_lies", "fence_works", "veto", "no_veto", "fill_disk", "free_disk",
     "fill_node_disk", "delay_writes", "hang_watcher", "shut_down", "crash_loop", "fail_unit", "run_outside_unit", "end_outside_unit",
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
     "postpone", "hang_baton", "recover_baton", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
-    "roll_back_store", "forget_mark", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
+    "roll_back_store", "lose_fencing_token", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
     "maintenance_over", "maintenance", "maintenance_over",
     "alert", "reload", "second_group",
 }

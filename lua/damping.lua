@@ -39,7 +39,7 @@ function damping.not_flapping(spec)
     end
 end
 
---- True when the last unplanned move is at least `s` seconds ago: the new holder is given
+--- True when the last unplanned move is at least `s` seconds ago: the new active node is given
 --- that long to settle.
 ---@param s number  seconds
 ---@return Guard
@@ -83,7 +83,7 @@ function damping.damped(spec)
 end
 
 --- A criterion for `health` on a measured value (a latency, a clock offset) with two
---- thresholds: the node becomes unfit above `worse` and fit again only below `better`. In
+--- thresholds: the node becomes unhealthy above `worse` and healthy again only below `better`. In
 --- between it stays what it is, by the verdict that the group remembers.
 ---@param spec { probe: string, field?: "value"|"latency", better: number, worse: number }
 ---@return fun(node: Node): boolean, string
@@ -98,7 +98,7 @@ function damping.hysteresis(spec)
         if value > worse then
             return false, ("%s, above %.3g"):format(words, worse)
         end
-        if value > better and node.fit == false then
+        if value > better and node.healthy == false then
             return false, ("%s, not yet below %.3g again"):format(words, better)
         end
         return true, words

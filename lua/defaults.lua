@@ -6,7 +6,7 @@
 
 local disk          = require "disk"
 local fence_levels  = require "fence_levels"
-local fitness       = require "fitness"
+local health        = require "health"
 local floating_ip   = require "floating_ip"
 local guards        = require "guards"
 local isolation     = require "isolation"
@@ -32,7 +32,7 @@ local SETTINGS = {
     timeout          = settings.number(1, 0.05),
     fall             = settings.integer(3, 1),
     rise             = settings.integer(2, 1),
-    look_deadline    = settings.number(5, 0.1), -- for one status check
+    status_deadline    = settings.number(5, 0.1), -- for one status check
     heartbeat        = settings.number(0, 0), -- with a fence: between two pings of the active node; 0: off
     check_timeout    = settings.number(10, 0.1), -- for a resource's `check`
     share_every      = settings.number(10, 0), -- 0: the share is not probed
@@ -118,7 +118,7 @@ local function apply_schedule(p, set, on)
 end
 
 local function status_probe(r, set)
-    return probe.custom { timeout = set.look_deadline, pure = true, run = function(node)
+    return probe.custom { timeout = set.status_deadline, pure = true, run = function(node)
         local state, detail = resource.status(r, node)
         if state == nil or state == "unknown" then
             return nil, detail
@@ -137,7 +137,7 @@ local function add_resource_probes(list, set)
         own[check_name] = check_probe(r, set) or own[check_name]
         list.probes_of[i] = {}
         for name, p in pairs(own) do
-            list.probes[name] = apply_schedule(p, set, "holder")
+            list.probes[name] = apply_schedule(p, set, "active")
             table.insert(list.probes_of[i], name)
             table.insert(list.own, name)
         end
@@ -166,7 +166,7 @@ local function add_requirements(list, requires, set)
             list.probes[name], list.bars_takeover[name] = item, true
         elseif item then
             if item.kind == "share" then
-                item.every, item.timeout = item.every or set.share_every, item.timeout or set.look_deadline
+                item.every, item.timeout = item.every or set.share_every, item.timeout or set.status_deadline
                 list.has_share = true
             else
                 apply_schedule(item, set)
@@ -185,7 +185,7 @@ end
 
 local function default_requirements(requires, set)
     local all = { clock = probe.clock { max_skew = set.max_skew, every = set.clock_every,
-        timeout = set.look_deadline } }
+        timeout = set.status_deadline } }
     if group.share and set.share_every > 0 then
         all.share = probe.share { mounted = set.share_mounted }
     end
@@ -210,7 +210,7 @@ local function add_address_probes(list, set)
     local direct = model and model.via ~= "floating"
     probes.announced = floating_ip.announced { every = (direct or not model) and every or 5 }
     if direct then
-        local fields = merge(merge({}, model), { via = "floating", on = "holder", every = every })
+        local fields = merge(merge({}, model), { via = "floating", on = "active", every = every })
         fields.tripwire, fields.fall, fields.rise = nil, nil, nil
         probes.clients = probe[model.kind](fields)
     end
@@ -227,7 +227,7 @@ local function add_node_probes(list, set)
     probes.uplink = isolation.probe { every = set.every, timeout = set.timeout }
     if set.disk ~= "" then
         probes.disk = on_windows and require("windows").disk_probe { path = set.disk, every = 60,
-            timeout = set.look_deadline } or disk.probe { path = set.disk, every = 2 * every }
+            timeout = set.status_deadline } or disk.probe { path = set.disk, every = 2 * every }
     end
     if group.gateway then
         probes.gateway = isolation.gateway_probe(on_windows and { every = 10, timeout = 5 }
@@ -235,10 +235,10 @@ local function add_node_probes(list, set)
     end
     -- Without a fence a person decides anyway. Without a gateway or ping host, a cut line looks like a dead server.
     -- Self-fencing can be called off and takes long, so it always begins early.
-    local heartbeat = (group.gateway or #group.witnesses > 0) and set.heartbeat or 0
+    local heartbeat = (group.gateway or #group.ping_hosts > 0) and set.heartbeat or 0
     heartbeat = heartbeat == 0 and list.self_fence and math.max(list.self_fence.seconds / 20, 0.5) or heartbeat
     if list.has_fence and heartbeat > 0 then
-        probes.alive = probe.ping { every = heartbeat, fall = set.fall, on = "holder" }
+        probes.alive = probe.ping { every = heartbeat, fall = set.fall, on = "active" }
     end
     if set.alerts == "observe" then
         probes.monitoring = probe.alert {}
@@ -288,12 +288,12 @@ local function default_health(list, added, warn_only)
         for _, name in ipairs(list.required) do
             required[#required + 1] = not requirements.is_doubtful(list, name) and name or nil
         end
-        if not node.holds then
+        if not node.owns_group then
             local unready = list:find_unready(node)
             if unready then
                 return false, unready
             end
-            return fitness.needs(merge(concat(login, required), { shared = shared, tolerated = tolerated }))(node)
+            return health.needs(merge(concat(login, required), { shared = shared, tolerated = tolerated }))(node)
         end
         local spec, starting = merge(concat(required), { shared = shared, tolerated = {} }), nil
         local is_watched = false
@@ -314,7 +314,7 @@ local function default_health(list, added, warn_only)
         end
         -- If only the login can see the service, a node that can't be reached is never assumed to be healthy.
         spec[#spec + 1] = not is_watched and list.login or nil
-        local healthy, why = fitness.needs(spec)(node)
+        local healthy, why = health.needs(spec)(node)
         local _, broken = list:find_broken(node)
         if broken and (node.state == "Active" or node.state == "Degraded") then
             return false, healthy == false and why .. "; " .. broken or broken
@@ -340,9 +340,9 @@ end
 -- status check decides whether the active node can be reached.
 local function stop_can_be_confirmed(list, set)
     return function(_, view)
-        local active = view.holder
-        if active and active.serving and active[list.login].last == "failed" then
-            local left = set.every + set.look_deadline - active.fit_for
+        local active = view.active_node
+        if active and active.running and active[list.login].last == "failed" then
+            local left = set.every + set.status_deadline - active.health_for
             if left > 0 then
                 return false, ("waiting for a status of %s, whose login fails"):format(active.name), left
             end
@@ -360,11 +360,11 @@ local function restrict_transitions(list, set, transitions)
     end
     local better_place = guards.better_place { shared = shared, own = list.own, way = way, taken = list.taken }
     local function move_helps(node, view)
-        local holder = view.holder
-        local _, broken = list:find_broken(holder or node)
+        local active_node = view.active_node
+        local _, broken = list:find_broken(active_node or node)
         local helps, why = better_place(node, view)
-        for _, name in ipairs(holder and broken and not helps and shared or {}) do
-            broken = not holder[name].failed and broken or nil
+        for _, name in ipairs(active_node and broken and not helps and shared or {}) do
+            broken = not active_node[name].failed and broken or nil
         end
         return helps or broken ~= nil, not helps and broken or why
     end
@@ -547,9 +547,9 @@ function defaults.complete(spec, host)
     spec.resources.stop_list, spec.resources.required = list.todays_stop_list, list.services
     spec.settle = spec.settle or set.settle
     spec.status_every = spec.status_every or set.every
-    spec.look_deadline = spec.look_deadline or set.look_deadline
+    spec.status_deadline = spec.status_deadline or set.status_deadline
     spec.start_attempts = set.start_attempts
-    resource.status_timeout = spec.look_deadline * 0.98 -- The request ends first, so its own error is reported.
+    resource.status_timeout = spec.status_deadline * 0.98 -- The request ends first, so its own error is reported.
     -- A peer whose disk is full can't record a move, and steps down only if it does not serve.
     spec.own = concat(list.own, { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
     spec.needed, spec.stateless = list.shared_requirements, not (list:has_writer() or list.has_share)

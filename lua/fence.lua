@@ -1,7 +1,7 @@
---- Fences: what is done to a node that may still serve and can't be confirmed out.
+--- Fences: what is done to a node that may still serve and can't be confirmed stopped.
 --
 -- A policy lists levels, mildest first; each is one action with its own deadline, tried only
--- while the node is not confirmed out. A level counts if it reports success, and all here
+-- while the node is not confirmed stopped. A level counts if it reports success, and all here
 -- report it only when they have seen it; or if a look at the node, made after it, sees it out.
 --
 --   fence = {
@@ -69,7 +69,7 @@ function fence.http(spec)
         name = "fence: stop it by HTTP",
         effect = "power.off",
         deadline = deadline,
-        look = spec.off and function(node)
+        status = spec.off and function(node)
             local result = call(node, spec.off, "GET", { asks = power(node, "off") })
             if result.unknown then
                 return nil, "can't ask: " .. result.detail
@@ -116,7 +116,7 @@ function fence.nlb(spec)
         effect = "address.delete",
         clients_only = true,
         deadline = deadline,
-        look = function(node)
+        status = function(node)
             local started, why, other = first(node, nlb.look_from)
             if started == nil then
                 return nil, why

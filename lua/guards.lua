@@ -5,12 +5,12 @@
 -- observation can change it). The reason is what `baton why` shows, so each guard says what
 -- it found, not only that it does not hold.
 --
--- Guards keep no state of their own: they read what the group remembers (fit_for,
+-- Guards keep no state of their own: they read what the group remembers (health_for,
 -- state_for, moves), so that a reload of the policy forgets nothing.
 
 local damping   = require "damping"
 local duration  = require "duration"
-local fitness   = require "fitness"
+local health    = require "health"
 local isolation = require "isolation"
 local seconds   = duration.words
 
@@ -31,15 +31,15 @@ local function number(value, name, least)
 end
 
 local function because(node)
-    local why = node.fit_why
+    local why = node.health_why
     if why and why ~= "" then
         return ": " .. why
     end
     return ""
 end
 
---- True when nobody owns the group, or when its holder has been unfit for `s` seconds.
---- 0: as soon as the verdict is there. A holder whose verdict depends on something unknown is
+--- True when nobody owns the group, or when its active node has been unhealthy for `s` seconds.
+--- 0: as soon as the verdict is there. An active node whose verdict depends on something unknown is
 --- not given up. An alarm from outside that wants a failover (`alerts` of the policy) skips the
 --- waiting time: then the guard is true at once.
 ---@param s number  seconds
@@ -47,67 +47,68 @@ end
 function guards.active_unhealthy_for(s)
     number(s, "active_unhealthy_for", 0)
     return function(node, group)
-        local holder = group.holder
-        if holder == nil then
+        local active_node = group.active_node
+        if active_node == nil then
             return true, "nobody owns the group"
         end
-        if holder == node then
+        if active_node == node then
             return false, node.name .. " owns the group itself"
         end
         if node.wanted == "failover" then
             return true, node.wanted_why
         end
-        if holder.fit == nil then
-            return false, ("can't say whether %s is fit%s"):format(holder.name, because(holder))
+        if active_node.healthy == nil then
+            return false, ("can't say whether %s is healthy%s"):format(active_node.name, because(active_node))
         end
-        if holder.fit then
-            return false, holder.name .. " owns the group and is fit"
+        if active_node.healthy then
+            return false, active_node.name .. " owns the group and is healthy"
         end
-        local unfit = holder.fit_for
-        if unfit >= s then
-            return true, ("%s unfit for %s%s"):format(holder.name, seconds(unfit), because(holder))
+        local unhealthy = active_node.health_for
+        if unhealthy >= s then
+            return true, ("%s unhealthy for %s%s"):format(active_node.name, seconds(unhealthy), because(active_node))
         end
         return false,
-            ("%s unfit for %s of %s%s"):format(holder.name, seconds(unfit), seconds(s), because(holder)),
-            s - unfit
+            ("%s unhealthy for %s of %s%s"):format(active_node.name, seconds(unhealthy), seconds(s),
+                because(active_node)),
+            s - unhealthy
     end
 end
 
---- True when `node` is preferred over the holder (a lower priority number) and has been fit
+--- True when `node` is preferred over the active node (a lower priority number) and has been fit
 --- and standing by for `s` seconds. An all-clear from outside that wants a failback (`alerts` of
---- the policy) skips the waiting time, but the node must still be fit.
+--- the policy) skips the waiting time, but the node must still be healthy.
 ---@param s number  seconds
 ---@return Guard
 function guards.preferred_healthy_for(s)
     number(s, "preferred_healthy_for", 0)
     return function(node, group)
-        local holder = group.holder
-        if holder == nil then
+        local active_node = group.active_node
+        if active_node == nil then
             return false, "nobody owns the group: that needs a failover, not a failback"
         end
-        if node.priority >= holder.priority then
-            return false, node.name .. " is not preferred over " .. holder.name
+        if node.priority >= active_node.priority then
+            return false, node.name .. " is not preferred over " .. active_node.name
         end
-        if node.fit == nil then
-            return false, ("can't say whether %s is fit%s"):format(node.name, because(node))
+        if node.healthy == nil then
+            return false, ("can't say whether %s is healthy%s"):format(node.name, because(node))
         end
-        if not node.fit then
-            return false, ("%s is not fit%s"):format(node.name, because(node))
+        if not node.healthy then
+            return false, ("%s is not healthy%s"):format(node.name, because(node))
         end
         if node.wanted == "failback" then
             return true, node.wanted_why
         end
         -- Standing by counts too: a node that has just given the baton up by an operator's
-        -- command was fit all the time, and must not take it back at once.
-        local since = math.min(node.fit_for, node.state_for)
+        -- command was healthy all the time, and must not take it back at once.
+        local since = math.min(node.health_for, node.state_for)
         if since >= s then
-            return true, ("%s preferred, fit for %s"):format(node.name, seconds(since))
+            return true, ("%s preferred, healthy for %s"):format(node.name, seconds(since))
         end
-        return false, ("%s fit for %s of %s"):format(node.name, seconds(since), seconds(s)), s - since
+        return false, ("%s healthy for %s of %s"):format(node.name, seconds(since), seconds(s)), s - since
     end
 end
 
---- True when an all-clear from outside wants `node` to take the baton back, and it is fit: for a
+--- True when an all-clear from outside wants `node` to take the baton back, and it is healthy: for a
 --- policy that moves back only then. See `alerts` of the policy.
 ---@return Guard
 function guards.all_clear()
@@ -115,7 +116,8 @@ function guards.all_clear()
         if node.wanted ~= "failback" then
             return false, "no all-clear from outside wants a failback"
         end
-        return node.fit == true, node.fit and node.wanted_why or ("%s is not fit%s"):format(node.name, because(node))
+        return node.healthy == true, node.healthy and node.wanted_why or ("%s is not healthy%s"):format(node.name,
+            because(node))
     end
 end
 
@@ -253,9 +255,9 @@ function guards.within_hours(spec)
 end
 
 -- What makes a place no better than the one the service is in: the probe has failed on the
--- holder, and the target has not been seen well by it since.
-local function seen_well_since(node, holder, name)
-    local there = holder[name]
+-- active node, and the target has not been seen well by it since.
+local function seen_well_since(node, active_node, name)
+    local there = active_node[name]
     if not there.failed then
         return true
     end
@@ -264,10 +266,10 @@ local function seen_well_since(node, holder, name)
         return false, ("%s failed on %s too: there is no better place"):format(name, node.name)
     end
     if here.unknown then
-        return false, ("%s failed on %s and is unknown on %s"):format(name, holder.name, node.name)
+        return false, ("%s failed on %s and is unknown on %s"):format(name, active_node.name, node.name)
     end
     if here.seen_for > there.since_for or here.last ~= "ok" then
-        return false, ("%s failed on %s: waiting for a new probe from %s"):format(name, holder.name, node.name)
+        return false, ("%s failed on %s: waiting for a new probe from %s"):format(name, active_node.name, node.name)
     end
     return true
 end
@@ -297,13 +299,13 @@ local function all_among(names, set)
     return true
 end
 
---- True unless the holder's only fault is one of the `shared` probes, which look at something
+--- True unless the active node's only fault is one of the `shared` probes, which look at something
 --- that all nodes share (the share, the time), and `node` has not passed that probe since.
 --- It keeps a fault of the shared thing, which one node notices a moment before the other,
 --- from moving the service. A failed probe among `own` is reason enough, whatever the
 --- shared ones say, unless it has just failed on `node`, too.
 ---
---- Failures only of the probes in `way`, which reach the holder as clients do, are no reason either: another
+--- Failures only of the probes in `way`, which reach the active node as clients do, are no reason either: another
 --- machine may have taken the address. If others ask at that address, too, `taken` names them: they are no
 --- reason while another machine has it.
 ---@param spec { shared: string[], own: string[], way?: string[], taken?: Taken }  names of probes
@@ -311,11 +313,11 @@ end
 function guards.better_place(spec)
     local shared, own, is_way = spec.shared, spec.own, set_of(spec.way)
     return function(node, group)
-        local holder = group.holder
-        if holder == nil then
+        local active_node = group.active_node
+        if active_node == nil then
             return true, "nobody owns the group"
         end
-        local failed, misled = fitness.unexplained(holder, holder.failed_probes, spec.taken)
+        local failed, misled = health.unexplained(active_node, active_node.failed_probes, spec.taken)
         if misled and #failed == 0 then
             return false, misled
         end
@@ -326,20 +328,20 @@ function guards.better_place(spec)
                 return false, ("%s failed on %s too: there is no better place"):format(fault, node.name)
             end
             if fault then
-                return true, ("%s failed on %s itself"):format(fault, holder.name)
+                return true, ("%s failed on %s itself"):format(fault, active_node.name)
             end
             for _, name in ipairs(shared) do
-                local better, why = seen_well_since(node, holder, name)
-                -- What the target is fit with says nothing against it, if the holder has another fault.
-                if not better and not (#failed > 1 and node.fit and node[name].failed) then
+                local better, why = seen_well_since(node, active_node, name)
+                -- What the target is healthy with says nothing against it, if the active node has another fault.
+                if not better and not (#failed > 1 and node.healthy and node[name].failed) then
                     return false, why
                 end
             end
         end
         if #failed > 0 and all_among(failed, is_way) then
-            return false, ("%s itself is well, and a move would not help"):format(holder.name)
+            return false, ("%s itself is well, and a move would not help"):format(active_node.name)
         end
-        return true, node.name .. " is no worse off than " .. holder.name
+        return true, node.name .. " is no worse off than " .. active_node.name
     end
 end
 

@@ -2,7 +2,7 @@
 --
 -- A controller that sees nobody should not conclude that everybody is dead. The probe pings the
 -- gateway of the configuration from the controller, and where that is silent or missing asks the
--- witnesses (TCP); the guard lets nothing move while none of them answers.
+-- ping hosts (TCP); the guard lets nothing move while none of them answers.
 --
 --   probes      = { uplink = isolation.probe { every = 2 }, … }
 --   transitions = { { …, when = all(active_unhealthy_for(6), isolation.not_isolated "uplink") } }
@@ -20,10 +20,10 @@ local REACHED = [[
 $there = Test-Connection -ComputerName $args[0] -Count 1 -Quiet
 if (-not $there) { exit 1 }]]
 
-local function split(witness)
-    local host, port = witness:match("^%[(.+)%]:(%d+)$")
+local function split(ping_host)
+    local host, port = ping_host:match("^%[(.+)%]:(%d+)$")
     if not host then
-        host, port = witness:match("^([^:]+):(%d+)$")
+        host, port = ping_host:match("^([^:]+):(%d+)$")
     end
     return host, tonumber(port)
 end
@@ -32,13 +32,13 @@ end
 local function make_targets(timeout)
     local names, jobs, gateway = {}, {}, nil
     if group.gateway then
-        timeout = #group.witnesses > 0 and timeout / 2 or timeout -- the others come after it
+        timeout = #group.ping_hosts > 0 and timeout / 2 or timeout -- the others come after it
         gateway = { name = "gateway " .. group.gateway, echo = { host = group.gateway, timeout = timeout } }
     end
-    for _, witness in ipairs(group.witnesses) do
-        local host, port = split(witness)
+    for _, ping_host in ipairs(group.ping_hosts) do
+        local host, port = split(ping_host)
         local connect = { host = host, port = port, timeout = timeout }
-        names[#names + 1] = "witness " .. witness
+        names[#names + 1] = "ping host " .. ping_host
         jobs[#jobs + 1] = function()
             local result = tcp(connect)
             -- A refusal is an answer: somebody is there.
@@ -48,12 +48,12 @@ local function make_targets(timeout)
     return { gateway = gateway, names = names, jobs = jobs }
 end
 
-local function look(asked)
+local function status(asked)
     local gateway = asked.gateway
     if gateway and ping(gateway.echo).ok then
         return true, "answer from " .. gateway.name
     elseif not gateway and #asked.names == 0 then
-        return true, "no gateway or witness is configured to ask"
+        return true, "no gateway or ping host is configured to ask"
     end
     local heard, answers = {}, { parallel(table.unpack(asked.jobs)) }
     for i, name in ipairs(asked.names) do
@@ -69,15 +69,15 @@ local function look(asked)
     return false, "no answer from " .. table.concat(silent, ", ")
 end
 
---- Ask the gateway, then all witnesses at once. True if one answers, false if none does.
+--- Ask the gateway, then all ping hosts at once. True if one answers, false if none does.
 ---@param timeout number  seconds
 ---@return boolean
 ---@return string detail
-function isolation.look(timeout)
-    return look(make_targets(timeout))
+function isolation.status(timeout)
+    return status(make_targets(timeout))
 end
 
---- The probe. It runs once, beside the holder's probes, not for each node. `fall` is 1
+--- The probe. It runs once, beside the active node's probes, not for each node. `fall` is 1
 --- by default: it must notice a cut before the probes of the nodes do.
 ---@param spec? { every?: number, timeout?: number, fall?: integer, rise?: integer, on?: string }
 function isolation.probe(spec)
@@ -90,10 +90,10 @@ function isolation.probe(spec)
         timeout = timeout,
         fall = spec.fall or 1,
         rise = spec.rise or 1,
-        on = spec.on or "holder",
+        on = spec.on or "active",
         pure = true,
         run = function()
-            return look(asked)
+            return status(asked)
         end,
     }
 end
@@ -120,10 +120,10 @@ end
 
 -- What was seen of a server while the controller was cut off says nothing about that server. So
 -- of its probes that have failed, one must have failed again, by a look that began since.
-local function seen_since(holder, failed, uplink)
+local function seen_since(active_node, failed, uplink)
     local stale, better
     for _, name in ipairs(failed) do
-        local seen = holder[name]
+        local seen = active_node[name]
         if seen.last ~= "failed" then
             better = name
         elseif seen.seen_for + seen.latency <= uplink.since_for then
@@ -136,14 +136,14 @@ local function seen_since(holder, failed, uplink)
         return false, ("the controller may have been cut off until %d s ago: waiting for a new %s probe")
             :format(math.floor(uplink.since_for), stale)
     elseif better then
-        return false, ("%s may be well again: the last %s probe did not fail"):format(holder.name, better)
+        return false, ("%s may be well again: the last %s probe did not fail"):format(active_node.name, better)
     end
     return true
 end
 
---- False while the probe of that name says that neither gateway nor witness answers, and then
---- until the holder has been probed again. A heartbeat (probe.ping) fails sooner than a cut may
---- be noticed: if one is named, gateway or witness must have answered since it began to fail.
+--- False while the probe of that name says that neither gateway nor ping host answers, and then
+--- until the active node has been probed again. A heartbeat (probe.ping) fails sooner than a cut may
+--- be noticed: if one is named, gateway or ping host must have answered since it began to fail.
 ---@param name? string  of the probe in `probes`; "uplink" if missing
 ---@param heartbeat? { probe: string, fails_in: number }  seconds from its first failure to the last
 ---@return Guard
@@ -156,14 +156,14 @@ function isolation.not_isolated(name, heartbeat)
     local nodes -- asked for once: each time makes a new table
     return function(_, view)
         nodes = nodes or view.nodes
-        local holder = view.holder
+        local active_node = view.active_node
         for i = 1, #nodes do
             local node = nodes[i]
             local uplink = node[name]
             if uplink.failed then
                 return false, "the controller may be the one that is cut off: " .. uplink.detail
             end
-            local failed = node == holder and uplink.status == "ok" and node.failed_probes
+            local failed = node == active_node and uplink.status == "ok" and node.failed_probes
             if failed and #failed > 0 then
                 local fresh, why = seen_since(node, failed, uplink)
                 if not fresh then

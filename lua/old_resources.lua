@@ -273,7 +273,7 @@ end
 function Old:is_used_elsewhere()
     return find(group.nodes, function(other)
         local old = self.record.old[other]
-        return other ~= self.node and not other.out
+        return other ~= self.node and not other.clear
             and (old and find(old.entries, stands_in) or other.transport == "peer" and self.edit_epoch == group.epoch)
     end)
 end
@@ -281,13 +281,13 @@ end
 -- Checks the outdated entries, and ends or forgets them if that is due. Waits.
 -- `epoch` is the one in which they were last seen. While it lasts, a start is a repair and uses them again.
 function Old:review(is_superseded)
-    local commands, was_clear = self.commands, self.node.out
+    local commands, was_clear = self.commands, self.node.clear
     local outdated, ending = self:check_outdated(), {}
     if commands ~= self.commands or self.record.old[self.node] ~= self then
         return -- A start or a stop has overtaken this answer.
     end
     local is_seen = find(outdated, function(entry) return is_present(entry.status) end)
-    local is_clear = was_clear and self.node.out and not is_seen
+    local is_clear = was_clear and self.node.clear and not is_seen
     self.clear_since = is_clear and (self.clear_since or now())
     self.is_proven = self.is_proven and not is_seen or is_clear and (now() - self.clear_since >= UNKNOWN_MAX
         or not find(outdated, function(entry) return entry.status.state == "unknown" end))

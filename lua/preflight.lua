@@ -464,7 +464,7 @@ local function applies(list, name, p, running)
     if p.kind == "alert" or p.kind == "clock" or p.kind == "share" and not p.path or name == "announced"
         or (list.fence_probes or {})[name] then
         return false
-    elseif p.on ~= "holder" then
+    elseif p.on ~= "active" then
         return p.on ~= "standbys" or not running.service
     end
     local needs_address = p.via == "floating" or p.kind == "address" or name:find "^address%d+$"

@@ -150,7 +150,7 @@ function hook(event)
         local facts = {
             GROUP = group.name, EVENT = name, NODE = node.name, ADDRESS = node.address,
             STATE = node.state, EPOCH = tostring(group.epoch),
-            ACTIVE_NODE = group.holder and group.holder.name or "",
+            ACTIVE_NODE = group.active_node and group.active_node.name or "",
             FLOATING = group.floating or "", INTERFACE = group.interface or "",
             FLOATING_ALL = all_addresses(), SHARE = group.share or "",
         }
@@ -161,7 +161,7 @@ function hook(event)
         deadline = 30,
         run = function(node) return run(event, node, 30) end,
         -- Many a fence cuts the power whatever it is asked: its status is an event of its own.
-        status = event == "fence" and function(node) return run("fence-status", node, 3) end or nil,
+        is_off = event == "fence" and function(node) return run("fence-status", node, 3) end or nil,
     }
 end
 
@@ -415,12 +415,12 @@ end
 
 -- Actions ---------------------------------------------------------------------------------------
 
--- An action is safe to run twice: it is skipped if its `look` sees the goal, and otherwise polled until then.
+-- An action is safe to run twice: it is skipped if its `status` sees the goal, and otherwise polled until then.
 -- The task's deadline ends the polling.
 local function act(a, node)
-    local look = a.look
-    if look then
-        local there, why, unasked = look(node)
+    local status = a.status
+    if status then
+        local there, why, unasked = status(node)
         if type(there) == "table" then
             unasked = there.unknown
         end
@@ -446,8 +446,8 @@ local function act(a, node)
         end
         detail = said
     end
-    while look do
-        local there, why = answer(look(node))
+    while status do
+        local there, why = answer(status(node))
         if there == true then
             return true, why or detail
         end
@@ -462,7 +462,7 @@ end
 local resources -- the policy's ResourceList
 
 local POLICY_KEYS = { "resources", "requires", "probes", "warn_only", "health", "remediation", "transitions", "fence",
-    "alerts", "settings", "defaults", "settle", "status_every", "look_deadline", "look_fall", "checks",
+    "alerts", "settings", "defaults", "settle", "status_every", "status_deadline", "status_fall", "checks",
     "cluster", "init", "migrate", "clean" }
 
 -- What to write instead of a key that a policy does not have.
@@ -474,8 +474,8 @@ local ADVICE = {
     own      = "give these probes to their resource",
     needed   = "list these probes in requires",
     controls = "list what is started in resources",
-    fit      = "write health",
-    remedies = "write remediation",
+    healthy  = "write health",
+    remediations = "write remediation",
 }
 
 local function check_keys(spec)
@@ -596,15 +596,15 @@ return {
         arm = function(_, node) return resources.self_fence:prepare_start(node) end,
     act = act,
     status = function(a, node)
-        local status = a.status or a.look
+        local status = a.is_off or a.status
         if not status then
             return nil, "this fence can't say whether the server is off"
         end
         return answer(status(node))
     end,
     check = run_check,
-    step_look = function(s, node)
-        return step_answer(s.look(its_step(s, node), core.memo(s, its_step(s, node))))
+    step_status = function(s, node)
+        return step_answer(s.status(its_step(s, node), core.memo(s, its_step(s, node))))
     end,
     step_plan = plan_step,
     step_run = run_step,

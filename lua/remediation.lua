@@ -3,7 +3,7 @@
 -- Each function returns an item for `remediation` of a policy. The item is a function of the group's resources,
 -- which the policy calls when it is complete.
 
-local fitness      = require "fitness"
+local health       = require "health"
 local remote       = require "remote"
 local requirements = require "requirements"
 local resource     = require "resource"
@@ -41,7 +41,7 @@ local function find_first_broken(list, node)
         for _, name in ipairs(list.probes_of[i]) do
             failed[#failed + 1] = is_failing(node[name]) and list:has_passed(name) and name or nil
         end
-        failed = fitness.unexplained(node, failed, list.taken)
+        failed = health.unexplained(node, failed, list.taken)
         if #failed > 0 and not list:is_starting(node, i) then
             return i, ("%s failed: %s"):format(table.concat(failed, ", "), node[failed[1]].detail)
         end
@@ -56,7 +56,7 @@ function remediation.restart(spec)
     spec = spec or {}
     return function(list)
         return {
-            on = "holder", attempts = spec.attempts or 1, within = spec.within or 600,
+            on = "active", attempts = spec.attempts or 1, within = spec.within or 600,
             when = function(node)
                 local first, why = find_first_broken(list, node)
                 local obstacle = first and find_obstacle(list, node)
@@ -76,7 +76,7 @@ function remediation.put_address_back(spec)
     spec = spec or {}
     return function(list)
         return {
-            on = "holder", attempts = spec.attempts or 2, within = spec.within or 600,
+            on = "active", attempts = spec.attempts or 2, within = spec.within or 600,
             when = function(node)
                 local lost, why = list:find_broken(node, true)
                 lost = not list:find_broken(node, false) and lost or nil
@@ -96,7 +96,7 @@ function remediation.start_added()
         end
         list.starts_added = true
         return {
-            on = "holder", attempts = 3, within = math.max(60, 3 * seconds),
+            on = "active", attempts = 3, within = math.max(60, 3 * seconds),
             when = function(node)
                 local i = list:find_added(node)
                 return i ~= nil, i and list[i].name .. " was added to the configuration" or "nothing was added"
@@ -223,10 +223,10 @@ end
 function remediation.restart_required(spec)
     return function(list)
         return {
-            on = spec.standby and "any" or "holder", attempts = spec.attempts, within = spec.within,
+            on = spec.standby and "any" or "active", attempts = spec.attempts, within = spec.within,
             requirement = true,
             when = function(node)
-                local names = node.holds == not spec.standby and failing_services(node, list.services) or {}
+                local names = node.owns_group == not spec.standby and failing_services(node, list.services) or {}
                 if #names == 0 then
                     return false, "nothing to restart"
                 end
@@ -254,7 +254,7 @@ end
 function remediation.start_required()
     return function(list)
         return {
-            on = "holder", attempts = 1, within = 60, requirement = true,
+            on = "active", attempts = 1, within = 60, requirement = true,
             when = function(node)
                 for _, name in ipairs(failing_services(node, list.services)) do
                     local seen = node[name]

@@ -3,7 +3,7 @@
 -- A requirement that fails on a node suspends repair there. One that fails on all nodes has a common cause, such as
 -- the file server: nothing is stopped or fenced while it lasts, nor while the service recovers from it.
 
-local fitness  = require "fitness"
+local health   = require "health"
 local remote   = require "remote"
 local resource = require "resource"
 
@@ -38,7 +38,7 @@ local READERS = {
     { "link", function(element, set)
         local link = resource.read_attributes(element, { link = "string!" }, {}).link
         return make_name("link", link), probe.exec { command = { "sh", "-c", LINK, "sh", link },
-            timeout = set.look_deadline, asks = ("link:%s.up"):format(link) }
+            timeout = set.status_deadline, asks = ("link:%s.up"):format(link) }
     end },
 }
 
@@ -90,7 +90,7 @@ end
 ---@return boolean
 function requirements.is_doubtful(list, name)
     return list.services[name] ~= nil and list.probes[name].port ~= nil and not list:has_passed(name)
-        and fitness.failed_everywhere(name)
+        and health.failed_everywhere(name)
 end
 
 --- Find a requirement that fails on all nodes, or did so within the last two minutes. This also records when such
@@ -138,7 +138,7 @@ end
 ---@return Guard
 function requirements.allow_move(list)
     return function(node, view)
-        local active, why, seconds = view.holder, requirements.find_outage(list)
+        local active, why, seconds = view.active_node, requirements.find_outage(list)
         if active and why then
             return false, why, seconds
         end
@@ -160,7 +160,7 @@ end
 function requirements.suspend_repair(list, when)
     return function(node, ...)
         local wanted, why, again = when(node, ...)
-        if not wanted or not node.holds then
+        if not wanted or not node.owns_group then
             return wanted, why, again
         end
         for _, name in ipairs(list.required) do

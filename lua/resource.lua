@@ -211,7 +211,7 @@ local function parse_status(r, node, text)
     local status = r.parse and r.parse(text) or status_request.parse_line(text)
     if status and status.timed_out and (r.port or r.probe or r.probes or r.check) then
         status.state = "running"
-    elseif status and status.crashed and node.holds and not node.out then
+    elseif status and status.crashed and node.owns_group and not node.clear then
         status.state, status.is_certain = "failed", status.state ~= "unknown"
     end
     return status or { state = "unknown", detail = "its status command has failed: " .. text:gsub("\n", "; ") }

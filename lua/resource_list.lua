@@ -198,7 +198,7 @@ function List:record(node, i, status)
     if state ~= "stopped" and state ~= "unknown" and not status.is_queued then
         self.seen[node].added[i] = nil
     end
-    if node.holds and not works then
+    if node.owns_group and not works then
         count = status.is_certain and self.fall or math.min(old.count + 1, self.fall)
     end
     if old.state ~= state or old.count ~= count or old.unready ~= status.unready or status.is_queued then
@@ -345,7 +345,7 @@ function List:is_idle(node)
         if (self.seen[node][i] or {}).state ~= wanted then
             return false
         end
-        for _, name in ipairs(node.holds and self.probes_of[i] or {}) do
+        for _, name in ipairs(node.owns_group and self.probes_of[i] or {}) do
             if node[name].last == "failed" then
                 return false
             end
@@ -370,7 +370,7 @@ function List:check_shutdown(node, statuses, periodic, ends)
     local seen, timeout = self.seen[node], math.max(math.min(resource.status_timeout / 2, ends - now()), 0.01)
     local is_unprepared = seen.prepared_boot == nil or seen.prepare_again_at ~= nil
     local is_due = seen.shuts_down == nil
-        or node.holds and (statuses[1].state == "stopped" or node.state == "Active" and is_unprepared)
+        or node.owns_group and (statuses[1].state == "stopped" or node.state == "Active" and is_unprepared)
     if node.transport == "ssh" and not remote.is_windows(node) and (seen.shuts_down or periodic and is_due) then
         local result = node:exec(status_request.build({ { node = true } }, node, timeout))
         if not result.unknown then
@@ -405,7 +405,7 @@ function List:status(node, periodic)
     local began = now()
     local reuse_since = periodic and (self:is_idle(node) and self.seen[node].changed_at or math.huge) or nil
     local statuses, why = owner.checker(node, reuse_since,
-        node.out and function() self.seen[node].report_by = began + resource.status_timeout end)
+        node.clear and function() self.seen[node].report_by = began + resource.status_timeout end)
     if not statuses then
         self.seen[node].shuts_down = self.seen[node].shuts_down or nil -- It may come back with another boot ID.
         self.seen[node].hook_event = nil
@@ -435,7 +435,7 @@ function List:status(node, periodic)
         local status = statuses[i]
         if began >= self.seen[node].changed_at then -- Otherwise a command has overtaken this answer.
             self:record(node, i, status)
-            if status.state == "running" and node.holds then
+            if status.state == "running" and node.owns_group then
                 self:apply_probes(node, i, status)
             end
         end
@@ -462,7 +462,7 @@ function List:status(node, periodic)
         seen.prepare_again_at = shutdown.prepare(self, node, resource.status_timeout) == nil and now() or nil
     end
     if began >= seen.changed_at then
-        node_hooks.notify(self, node, runs == false and "loss" or node.holds and all_run(statuses) and "gain",
+        node_hooks.notify(self, node, runs == false and "loss" or node.owns_group and all_run(statuses) and "gain",
             resource.status_timeout / 2)
     end
     seen.report_by = nil
@@ -486,7 +486,7 @@ end
 -- Another node on which the resource may run.
 function List:find_rival(node, i)
     for _, other in ipairs(self[i].exclusive and group.nodes or {}) do
-        if other ~= node and not other.out then
+        if other ~= node and not other.clear then
             return other
         end
     end
@@ -619,7 +619,7 @@ end
 function List:recheck(node)
     local seen, since = self.seen[node], now() - RECENT
     local is_due = (seen.checked_at or math.huge) < since and now() - (self.started_at or -math.huge) > RECENT
-    while is_due and node.out and node.serving == false do
+    while is_due and node.clear and node.running == false do
         local runs, _, _, has_answered = self:status(node)
         is_due = has_answered and (runs or (seen.checked_at or math.huge) < since)
         sleep(is_due and 0.2 or 0)

@@ -40,7 +40,7 @@ local set = smartermail.read_settings {
     -- Windows answers more slowly than the defaults assume (seconds).
     every            = settings.number(5, 0.05),
     timeout          = settings.number(3, 0.05),
-    look_deadline    = settings.number(10, 0.1),
+    status_deadline    = settings.number(10, 0.1),
     share_every      = settings.number(30, 0), -- 0: not probed, if Baton has no login at the share
     settle           = settings.number(15, 0),
 }

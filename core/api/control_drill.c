@@ -57,7 +57,7 @@ static json_t *last_json(const struct group_drills *kept, int64_t wall_ms)
 json_t *control_json_drill(const struct controller *controller, struct world *world)
 {
     static const char *const phases[] = {
-        [CONTROLLER_DRILL_NONE] = "none",   [CONTROLLER_DRILL_LOOKS] = "looks",
+        [CONTROLLER_DRILL_NONE] = "none",   [CONTROLLER_DRILL_CHECKING] = "checking",
         [CONTROLLER_DRILL_THERE] = "there", [CONTROLLER_DRILL_STAYS] = "stays",
         [CONTROLLER_DRILL_BACK] = "back",
     };

@@ -72,8 +72,8 @@ static void on_gone(evutil_socket_t fd, short what, void *arg)
     }
     control_wait_verdict(
         client, serves,
-        serves ? "the handover has ended; the holder is active"
-               : "the handover has ended without an active holder; see `baton status`");
+        serves ? "the handover has ended; the active node is active"
+               : "the handover has ended without an active active node; see `baton status`");
 }
 
 void control_wait_note(

@@ -6,10 +6,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SITE_NODES_MAX     16
-#define SITE_WITNESSES_MAX 8
-#define SITE_ADDRESSES_MAX 64 /* floating addresses of one group */
-#define SITE_RESOURCES_MAX 32 /* its other resources; likewise its requirements */
+#define SITE_NODES_MAX      16
+#define SITE_PING_HOSTS_MAX 8
+#define SITE_ADDRESSES_MAX  64 /* floating addresses of one group */
+#define SITE_RESOURCES_MAX  32 /* its other resources; likewise its requirements */
 
 struct world_pair {
     const char *name, *value;
@@ -64,8 +64,8 @@ struct site {
     const struct site_element *resource; /* in start order; each address is one element */
     const struct site_element *requirement;
     const struct site_element *fence; /* the levels, in their order */
-    int n_witnesses;
-    const char *witness[SITE_WITNESSES_MAX]; /* "address:port" each */
+    int n_ping_hosts;
+    const char *ping_host[SITE_PING_HOSTS_MAX]; /* "address:port" each */
     int n_nodes;
     struct site_node node[SITE_NODES_MAX]; /* in the order of the group's nodes */
     uint32_t

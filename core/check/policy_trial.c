@@ -25,7 +25,7 @@ static void leave_untested(const struct rehearsal_setup *setup, struct policy_tr
 {
     char text[GROUP_TEXT_MAX * 2];
 
-    if (!out->result.failed || out->result.failure.kind != EXPLORE_ON_HOLD) {
+    if (!out->result.failed || out->result.failure.kind != EXPLORE_BLOCKED) {
         return;
     }
     snprintf(
@@ -185,8 +185,8 @@ uint64_t policy_trial_digest(const struct policy *policy, const struct site *sit
     }
     hash = add_text(hash, site->share);
     hash = add_text(hash, site->gateway) + site->ask;
-    for (i = 0; i < site->n_witnesses; i++) {
-        hash = add_text(hash, site->witness[i]);
+    for (i = 0; i < site->n_ping_hosts; i++) {
+        hash = add_text(hash, site->ping_host[i]);
     }
     for (i = 0; i < site->n_nodes; i++) {
         hash = add_text(hash, site->node[i].name);

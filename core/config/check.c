@@ -88,15 +88,15 @@ static void check_all_asked(const struct config_group *group, struct report *rep
     int i;
 
     check_asked(group, "gateway", group->gateway, report);
-    for (i = 0; i < group->n_witnesses; i++) {
-        const char *witness = group->witness[i]; /* ADDRESS:PORT or [ADDRESS]:PORT */
-        bool six = witness[0] == '[';
+    for (i = 0; i < group->n_ping_hosts; i++) {
+        const char *ping_host = group->ping_host[i]; /* ADDRESS:PORT or [ADDRESS]:PORT */
+        bool six = ping_host[0] == '[';
         char address[64];
 
         snprintf(
-            address, sizeof address, "%.*s", (int)strcspn(witness + six, six ? "]" : ":"),
-            witness + six);
-        check_asked(group, "witness", address, report);
+            address, sizeof address, "%.*s", (int)strcspn(ping_host + six, six ? "]" : ":"),
+            ping_host + six);
+        check_asked(group, "ping-host", address, report);
     }
 }
 

@@ -115,8 +115,8 @@ static void group_fini(struct config_group *group)
     }
     free(group->host);
     resources_free(group);
-    for (i = 0; i < group->n_witnesses; i++) {
-        free(group->witness[i]);
+    for (i = 0; i < group->n_ping_hosts; i++) {
+        free(group->ping_host[i]);
     }
     for (i = 0; i < group->n_params; i++) {
         free((char *)(uintptr_t)group->param[i].name);
@@ -130,7 +130,7 @@ static void group_fini(struct config_group *group)
     free(group->share);
     free(group->share_user);
     free(group->share_secret);
-    free(group->marks);
+    free(group->token_directory);
     free(group->gateway);
     free(group->policy_file);
 }
@@ -204,22 +204,24 @@ bool config_is_ours(const struct config *config, const struct config_group *grou
 
 bool config_keeps_tokens(const struct config *config, const struct config_group *group)
 {
-    return config->peers == NULL && (group->marks == NULL || group->marks[0] != '\0');
+    return config->peers == NULL &&
+           (group->token_directory == NULL || group->token_directory[0] != '\0');
 }
 
 char *config_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node)
 {
-    if (group->marks != NULL) {
-        return strdup(group->marks);
+    if (group->token_directory != NULL) {
+        return strdup(group->token_directory);
     }
     if (node->transport == CONFIG_LOCAL) {
-        return text_format("%s/marks", config->state_directory);
+        return text_format("%s/fencing-tokens", config->state_directory);
     }
     /* Root writes it, so it is not below /var/lib/baton, which belongs to the daemon's user on a
      * node that has Baton installed. */
     return strdup(
-        config_node_is_windows(node) ? "C:\\ProgramData\\Baton\\marks" : "/var/lib/baton-marks");
+        config_node_is_windows(node) ? "C:\\ProgramData\\Baton\\fencing-tokens"
+                                     : "/var/lib/baton-fencing-tokens");
 }
 
 static uint32_t hash_token_directory(
@@ -283,9 +285,9 @@ void config_site(const struct config *config, const struct config_group *group, 
     site->fence = group->fence;
     site->share = group->share;
     site->gateway = group->gateway;
-    site->n_witnesses = group->n_witnesses;
-    for (i = 0; i < group->n_witnesses; i++) {
-        site->witness[i] = group->witness[i];
+    site->n_ping_hosts = group->n_ping_hosts;
+    for (i = 0; i < group->n_ping_hosts; i++) {
+        site->ping_host[i] = group->ping_host[i];
     }
     site->n_nodes = group->n_nodes;
     for (i = 0; i < group->n_nodes; i++) {
@@ -294,7 +296,7 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->node[i].name = node->name;
         site->node[i].address = node->address;
         site->node[i].priority = node->priority;
-        site->node[i].way = config_node_way(node);
+        site->node[i].way = config_node_endpoint_hash(node);
         site->token_directory[i] = hash_token_directory(config, group, node);
         site->node[i].transport =
             node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
@@ -317,7 +319,7 @@ void config_site(const struct config *config, const struct config_group *group, 
     site->secret = config->secret_name;
 }
 
-uint32_t config_node_way(const struct config_node *node)
+uint32_t config_node_endpoint_hash(const struct config_node *node)
 {
     uint64_t hash = text_hash(TEXT_HASH + (uint64_t)node->transport, node->address);
 

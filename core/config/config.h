@@ -89,9 +89,10 @@ struct config_group {
     const char *floating, *interface; /* borrowed from the first address; NULL if there is none */
     char *share, *gateway;
     char *share_user, *share_secret; /* by which Windows nodes log in at the share; NULL: none */
-    char *marks; /* see config_token_directory; NULL: the default; "": no tokens are kept */
-    int n_witnesses;
-    char *witness[SITE_WITNESSES_MAX];
+    char *
+        token_directory; /* see config_token_directory; NULL: the default; "": no tokens are kept */
+    int n_ping_hosts;
+    char *ping_host[SITE_PING_HOSTS_MAX];
     int64_t
         ready_every_ms; /* all checks of readiness are made within that, default 10 min; 0: none */
     char *policy_file;
@@ -249,7 +250,7 @@ enum baton_err config_parse_failover(
 const char *config_schema(size_t *len);
 
 /* A hash of transport, address, host and port: if it changes, another machine may be meant. */
-uint32_t config_node_way(const struct config_node *node);
+uint32_t config_node_endpoint_hash(const struct config_node *node);
 /* Do the nodes of the group keep fencing tokens? */
 bool config_keeps_tokens(const struct config *config, const struct config_group *group);
 /* The directory in which the node keeps the group's fencing token, malloc'd; "": there is none. */

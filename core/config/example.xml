@@ -34,7 +34,7 @@
          <fence kind="self"/> -->
     <!-- Baton asks these to see whether it is cut off itself. One answer is enough. -->
     <gateway address="10.9.0.254"/>
-    <witness address="10.9.0.253" port="53"/>
+    <ping-host address="10.9.0.253" port="53"/>
     <!-- <readiness every="10m"/>: how often batond runs the checks of `baton preflight` -->
     <!-- <smartermail failover-config="failoverConfig.xml"/>: address, share and IsEnabled
          of an existing SmarterMail failover -->

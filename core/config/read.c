@@ -123,17 +123,17 @@ static void read_fence(const struct reader *r, const xmlNode *node, struct confi
 
 /* ---- A group ---- */
 
-static void read_witness(const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_ping_host(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *address = attribute_checked(r, node, "address", value_address);
     int port = (int)attribute_number(r, node, "port", 1, 65535, 0);
 
-    if (group->n_witnesses == SITE_WITNESSES_MAX) {
+    if (group->n_ping_hosts == SITE_PING_HOSTS_MAX) {
         report_add(
-            r->report, BATON_LIMIT, r->file, xml_line(node), "more than %d <witness>: remove some",
-            SITE_WITNESSES_MAX);
+            r->report, BATON_LIMIT, r->file, xml_line(node),
+            "more than %d <ping-host>: remove some", SITE_PING_HOSTS_MAX);
     } else if (address != NULL && port != 0) {
-        group->witness[group->n_witnesses++] =
+        group->ping_host[group->n_ping_hosts++] =
             text_format(strchr(address, ':') != NULL ? "[%s]:%d" : "%s:%d", address, port);
     }
     free(address);
@@ -240,7 +240,8 @@ static void read_smartermail(
     free(file);
 }
 
-static void read_marks(const struct reader *r, const xmlNode *node, struct config_group *group)
+static void read_fencing_tokens(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
     char *directory =
         attribute_flag(node, "keep", true) ? attribute_text(r, node, "directory") : strdup("");
@@ -249,9 +250,10 @@ static void read_marks(const struct reader *r, const xmlNode *node, struct confi
         strncmp(directory + 1, ":\\", 2) != 0) {
         attribute_report_wrong(
             r, node, "directory", directory,
-            "an absolute path on the nodes, like /var/lib/marks or C:\\Baton\\marks");
+            "an absolute path on the nodes, like /var/lib/fencing-tokens or "
+            "C:\\Baton\\fencing-tokens");
     }
-    attribute_replace(&group->marks, directory);
+    attribute_replace(&group->token_directory, directory);
 }
 
 static void read_group_child(
@@ -265,15 +267,15 @@ static void read_group_child(
         read_fence(r, node, group);
     } else if (attribute_element_is(node, "share")) {
         read_share(r, node, group);
-    } else if (attribute_element_is(node, "marks")) {
-        read_marks(r, node, group);
+    } else if (attribute_element_is(node, "fencing-tokens")) {
+        read_fencing_tokens(r, node, group);
     } else if (attribute_element_is(node, "readiness")) {
         attribute_duration(r, node, "every", &group->ready_every_ms);
         group->ready_every_ms = attribute_flag(node, "enabled", true) ? group->ready_every_ms : 0;
     } else if (attribute_element_is(node, "gateway")) {
         attribute_replace(&group->gateway, attribute_checked(r, node, "address", value_address));
-    } else if (attribute_element_is(node, "witness")) {
-        read_witness(r, node, group);
+    } else if (attribute_element_is(node, "ping-host")) {
+        read_ping_host(r, node, group);
     } else if (attribute_element_is(node, "policy")) {
         read_policy(r, node, group);
     } else if (attribute_element_is(node, "node")) {

@@ -90,9 +90,9 @@ enum world_lease_op {
 
 /* What is asked of the Baton of another node, over mutual TLS. */
 enum world_peer_op {
-    WORLD_PEER_ASK = 0, /* "do you not serve, and will you not take the baton for `hold_ms`, while
-                           `owner` has it with `epoch`?" OK: so it is, and consent is given from
-                           when it was asked. FAIL: no. UNKNOWN: no answer */
+    WORLD_PEER_ASK = 0, /* "do you not serve, and will you not take the baton for `consent_ms`,
+                           while `owner` has it with `epoch`?" OK: so it is, and consent is given
+                           from when it was asked. FAIL: no. UNKNOWN: no answer */
     WORLD_PEER_LISTEN,  /* ends OK when one asks, with `question` */
     WORLD_PEER_ANSWER,  /* to the question `ticket`: `yes`, and `why` */
 };
@@ -168,10 +168,10 @@ struct world_request {
     int64_t patience_ms; /* TCP, MAIL, HTTP, SSH: who has taken the connection may answer for so
                             long, if that is longer than timeout_ms */
     const char *group;   /* whose node and login are meant; may be NULL if it names no node */
-    bool acts;           /* made by what is there to change something: a step or a remedy, not a
-                            probe, a look or a verification. The shadow world asks; others ignore it */
-    bool starts; /* made by a start or a remedy: on this machine it ends with who asked for it, or
-                    it could come to its end after another node has started */
+    bool acts;   /* made by what is there to change something: a step or a remediation, not a
+                    probe, a look or a verification. The shadow world asks; others ignore it */
+    bool starts; /* made by a start or a remediation: on this machine it ends with who asked for it,
+                    or it could come to its end after another node has started */
     int64_t
         order; /* when that began to which it belongs, by the world's clock: a server starts
                   nothing that was ordered before the last order that it heard, and ends what of
@@ -287,12 +287,12 @@ struct world_request {
         } lease;
         struct {
             enum world_peer_op op;
-            const char *node;       /* ASK: who is asked */
-            const char *owner;      /* ASK: who asks */
-            int64_t epoch, hold_ms; /* ASK */
-            uint64_t ticket;        /* ANSWER */
-            bool yes;               /* ANSWER */
-            const char *why;        /* ANSWER */
+            const char *node;          /* ASK: who is asked */
+            const char *owner;         /* ASK: who asks */
+            int64_t epoch, consent_ms; /* ASK */
+            uint64_t ticket;           /* ANSWER */
+            bool yes;                  /* ANSWER */
+            const char *why;           /* ANSWER */
         } peer;
         struct {
             enum world_guard_op op;
@@ -363,7 +363,7 @@ enum world_outcome {
 struct world_question { /* of another node's Baton */
     uint64_t ticket;
     const char *owner;
-    int64_t epoch, hold_ms;
+    int64_t epoch, consent_ms;
 };
 
 struct world_fencing_token {

@@ -11,7 +11,7 @@ local function make_check(element, level)
     return check { name = "fence-" .. element.number, title = "the fence hook does not take it for off",
         advice = "correct the programs in fence-status.d; see baton-hooks(7)",
         run = function(node)
-            local result = level.status(node)
+            local result = level.is_off(node)
             if result.ok and power_switch.answers(node) then
                 return false, "fence-status reports the server off, but it answers"
             end

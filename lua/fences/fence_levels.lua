@@ -17,7 +17,7 @@ local fence_levels = {}
 ---@class Fence: { [integer]: Action }  its levels, and what it adds to the policy
 ---@field probes? table<string, Probe>
 ---@field warn_only? string[]
----@field remediation? Remedy[]
+---@field remediation? Remediation[]
 ---@field checks? Check[]
 ---@field drill_level? Action  of all levels, the one that `baton drill --fence` tests
 
@@ -109,7 +109,7 @@ end
 -- status is consulted first.
 local function find_writer(list, node)
     for i, r in ipairs(list) do
-        if r.exclusive and not r.address and (node.serving == nil or (list.seen[node][i] or {}).state ~= "stopped") then
+        if r.exclusive and not r.address and (node.running == nil or (list.seen[node][i] or {}).state ~= "stopped") then
             return r.name .. " is not seen stopped, and may still write"
         end
     end
@@ -127,7 +127,7 @@ end
 ---@param level Action
 ---@param list ResourceList
 function fence_levels.require_stopped(level, list)
-    for _, key in ipairs { "run", "look" } do
+    for _, key in ipairs { "run", "status" } do
         local call = level[key]
         level[key] = call and function(node)
             local why = find_writer(list, node)

@@ -51,7 +51,7 @@ local function is_unreachable(list)
 end
 
 local function stop_nlb_node(level, node)
-    return level.run(node) and retry { run = function() return level.look(node) end }
+    return level.run(node) and retry { run = function() return level.status(node) end }
 end
 
 -- Returns the function that makes sure that a node has no clients, and its timeout.
@@ -121,7 +121,7 @@ end
 local function make_remediation(list, server)
     return { on = "any", attempts = 2, within = 60, requirement = true,
         when = function(node)
-            return node.share_access.failed and node.serving == false and has_rebooted(list, node),
+            return node.share_access.failed and node.running == false and has_rebooted(list, node),
                 "it is stopped, and cut off the share"
         end,
         run = action { name = "give the share back", deadline = 2 * server.timeout,

@@ -77,23 +77,23 @@ end
 function neighbours.await_silence(list, node)
     local resources, jobs = list:resources_on(node, true), {}
     local places = list_addresses(resources, resources == list and list.seen[node])
-    local witness, heard, failure = nil, nil, "no other node answers"
+    local ping_host, heard, failure = nil, nil, "no other node answers"
     -- A start that is on its way could add an address after the silence.
     sleep(math.max((list.seen[node].start_expires or list.loaded_at + START_TIME) - now(), 0))
     for _, other in ipairs(group.nodes) do
-        jobs[#jobs + 1] = other ~= node and other.serving ~= nil and function()
+        jobs[#jobs + 1] = other ~= node and other.running ~= nil and function()
             local is_silent, why = listen_to_all(other, places)
-            witness, heard = is_silent and other or witness, is_silent == false and why or heard
+            ping_host, heard = is_silent and other or ping_host, is_silent == false and why or heard
             failure = is_silent == nil and why or failure
         end or nil
     end
     if jobs[1] then
         parallel(table.unpack(jobs))
     end
-    if heard or not witness then
+    if heard or not ping_host then
         return false, heard or failure
     end
-    return true, ("%s has heard no answer for the addresses for %d s"):format(witness.name, ROUNDS)
+    return true, ("%s has heard no answer for the addresses for %d s"):format(ping_host.name, ROUNDS)
 end
 
 local function find_owner(place, node)

@@ -105,13 +105,13 @@ end
 function PowerOn:maintain(node)
     local record, state = self:record_of(node), self.nodes[node]
     local operation = self.list:start_record().host.operation_on(node)
-    if node.serving ~= nil and not operation then
+    if node.running ~= nil and not operation then
         state.failure = nil
         if record.switch then
             self:cancel(node)
         end
         self:check_boot(node)
-    elseif record.switch and node.out and not operation and not group.paused then
+    elseif record.switch and node.clear and not operation and not group.paused then
         local obstacle = self:find_obstacle(record)
         state.due = state.due or now() + OFF_TIME
         if obstacle then

@@ -102,7 +102,7 @@ local function make_level(switch, restorer)
         return not is_on, detail
     end
     return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = run,
-        status = is_off }
+        is_off = is_off }
 end
 
 --- Does the machine answer a ping or a login? Then it is not off. Waits.

@@ -126,7 +126,7 @@ end
 
 -- A watcher on which no fence relies is kept alive until it is disarmed, unless its node has nothing to lose.
 local function is_renewable(node, lease)
-    return not lease.is_revoked or not (lease.is_armed or node.out)
+    return not lease.is_revoked or not (lease.is_armed or node.clear)
 end
 
 -- Echoes the last stamp if the lease is renewable, and gets the next one. Returns as watcher.send does.
@@ -218,7 +218,7 @@ function SelfFence:prepare_start(node)
     if not is_armed then
         is_armed, why = self:arm(node)
     end
-    while is_armed == nil and node.serving ~= nil do
+    while is_armed == nil and node.running ~= nil do
         resource.note(why)
         sleep(0.5)
         is_armed, why = self:arm(node)
@@ -297,7 +297,7 @@ function SelfFence:describe(node)
     local lease = self:lease_of(node)
     if group.paused then
         return true, lease and "to be disarmed: the group is paused" or "disarmed: the group is paused"
-    elseif not node.holds or node.out or node.is_controller then
+    elseif not node.owns_group or node.clear or node.is_controller then
         return true, "not needed"
     elseif self.nodes[node].survives then
         return false, UNKILLABLE
@@ -332,13 +332,13 @@ function SelfFence:maintain(node)
     local is_target = node.state == "FailingOver" or node.state == "FailingBack"
     if operation and not is_abandoned or node.is_controller and (operation or not lease) then
         return self:describe(node)
-    elseif node.serving == nil then
-        if lease and node.out then
+    elseif node.running == nil then
+        if lease and node.clear then
             record:change_lease(lease, { is_armed = false })
         end
-    elseif not operation and (node.out and not is_target or group.paused or node.is_controller) then
+    elseif not operation and (node.clear and not is_target or group.paused or node.is_controller) then
         watcher.disarm(record, node, TIMEOUT)
-    elseif (node.holds or lease or is_target and not self:is_revoking()) and now() >= state.arm_at
+    elseif (node.owns_group or lease or is_target and not self:is_revoking()) and now() >= state.arm_at
         and not self:is_settled(node) then
         self:arm(node)
     end
@@ -351,7 +351,7 @@ end
 local function send_to_standby(node, verb, lease, attempt)
     local report, why, result = nil, "no other node answers", {}
     for _, other in ipairs(group.nodes) do
-        if other ~= node and other.serving ~= nil and not report then
+        if other ~= node and other.running ~= nil and not report then
             report, why, result = watcher.send(other, TIMEOUT, verb, lease, attempt, table.concat(lease.grants))
             why = why and ("on %s: %s"):format(other.name, why)
         end

@@ -124,7 +124,7 @@ end
 ---@field deadline number   seconds, for all of them
 ---@field unless? fun(node: Node): boolean, string  if this is true nothing is done
 ---@field after? string      an earlier step that changes what is looked at
----@field holds_until? string stopped: if the run ends before that later step is done, it is started again
+---@field undo_until? string stopped: if the run ends before that later step is done, it is started again
 ---@field stays? fun(): string?  why the service must not be started now
 ---@field unbroken? boolean  as in Step
 ---@field back? Node        started: the node that serves again if the start fails
@@ -136,9 +136,9 @@ function setup.stopped(spec)
     local parts = spec.stop
     return step {
         name = spec.name, title = spec.title, on = spec.on, deadline = spec.deadline, after = spec.after,
-        holds_until = spec.holds_until, unbroken = spec.unbroken,
+        undo_until = spec.undo_until, unbroken = spec.unbroken,
         -- What runs is written down before it is stopped, with what ran before a first try.
-        look = function(node, before)
+        status = function(node, before)
             if spec.unless then
                 local yes, why = spec.unless(node)
                 if yes ~= false then
@@ -299,7 +299,7 @@ function setup.started(spec)
     return step {
         name = spec.name, title = spec.title, deadline = spec.deadline, after = spec.after,
         unbroken = spec.unbroken,
-        look = function(_, memo)
+        status = function(_, memo)
             if spec.unless and memo ~= TRIED then
                 local yes, why = spec.unless(node)
                 if yes ~= false then
@@ -322,7 +322,7 @@ end
 ---@param spec { name: string, title: string, human: string, after?: string, look?: fun(): boolean?, string? }
 ---@return Step
 function setup.by_hand(spec)
-    return step { name = spec.name, title = spec.title, human = spec.human, after = spec.after, look = spec.look,
+    return step { name = spec.name, title = spec.title, human = spec.human, after = spec.after, status = spec.status,
         deadline = 120 }
 end
 

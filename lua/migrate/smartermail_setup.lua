@@ -303,7 +303,7 @@ end
 -- `write` puts the text in the place of the file. `by_hand` runs instead if the settings are JSON.
 local function failover_step(place, fields, write, by_hand)
     local path = place.failover_file
-    fields.look = function(node)
+    fields.status = function(node)
         local found, unread = json_of(place)
         if found and by_hand then
             return is_switched(place)
@@ -615,7 +615,7 @@ end
 local function use_noted(place)
     return step {
         name = "in-use", title = "a note on the share that it is in use", on = "primary", deadline = 120,
-        look = function(node)
+        status = function(node)
             local used, since = shared_folder.was_used(node, place.service)
             return used, used and "since " .. since or since
         end,
@@ -661,7 +661,7 @@ local function serves_here(place)
     local primary = place.primary
     return step {
         name = "who-serves", title = primary.name .. " has what is to be on the share", on = "primary", deadline = 300,
-        look = function()
+        status = function()
             local name, why = who_else_serves(place)
             return name and name == "", name == "" and "no other server serves" or why or name .. " serves"
         end,
@@ -734,7 +734,7 @@ local function share_is_free(place)
         return check_share_is_free(place, node)
     end
     return step { name = "share-is-free", title = "the share has no newer data", on = "primary", deadline = 14400,
-        look = run, run = run,
+        status = run, run = run,
         plan = function(node)
             return { select(2, run(node)) }
         end }
@@ -748,7 +748,7 @@ local function share_writable(place)
         plan = function(node)
             return { ("%s: a file is written to %s, and removed again"):format(node.name, place.share) }
         end,
-        look = function(node, signed)
+        status = function(node, signed)
             if not signed then
                 local _, who, others = shared_folder.is_signed(node, place.share)
                 if others then
@@ -780,7 +780,7 @@ local function service_folder(place)
     local spec, service = place.spec, place.service
     return step {
         name = "service-folder", title = "the shared Service folder", on = "primary", deadline = 120,
-        look = function(node)
+        status = function(node)
             return shared_folder.is_there(node, service, spec.service_folder)
         end,
         plan = function(node)
@@ -813,7 +813,7 @@ local function system_copied(place)
     return step {
         name = "system-files", title = "system files to the share", on = "primary",
         deadline = place.spec.copy_deadline + 60,
-        look = function()
+        status = function()
             return uses_share(place)
         end,
         plan = function(node)
@@ -843,7 +843,7 @@ local function mail_pass(place, name, title)
     end
     return step {
         name = name, title = title, on = "primary", deadline = spec.copy_deadline + 120,
-        look = function(node, copied)
+        status = function(node, copied)
             local how, why = how_they_lie(node)
             if how then
                 return how == "same" or nil, why
@@ -930,7 +930,7 @@ end
 local function nothing_elsewhere(place, name, title)
     return step {
         name = name, title = title, on = "primary", deadline = 7200,
-        look = function(node)
+        status = function(node)
             local paths, why = elsewhere(place, node)
             if not paths then
                 return nil, why
@@ -960,7 +960,7 @@ local function paths_rewritten(place)
     local service = place.service
     return step {
         name = "paths", title = "old paths in the shared system files", on = "primary", deadline = 7200,
-        look = function(node)
+        status = function(node)
             local so, why = has_settings(place, node)
             if not so then
                 return so, why
@@ -999,7 +999,7 @@ end
 local function cleaned(name, folder)
     return step {
         name = name, title = "what was replaced in " .. folder, on = "primary", deadline = 86400,
-        look = function(node)
+        status = function(node)
             local words, why = copies.replaced(node, folder)
             if not words then
                 return nil, why
@@ -1041,7 +1041,7 @@ local function switch_is_known(place)
         human = "This SmarterMail has JSON settings. The format of its failover settings is not documented, so Baton "
             .. "does not write them.\nYou will be asked to turn failover on by hand, while SmarterMail is stopped. "
             .. "Find out how in SmarterTools' guide for your version, and go on only then.",
-        look = function() return needs_nobody(place) end,
+        status = function() return needs_nobody(place) end,
     }
 end
 
@@ -1051,7 +1051,7 @@ local function switched_by_hand(place)
         human = ("On each server, turn failover on as SmarterTools' guide for your version says. The system files are "
             .. "in %s, and the clients' address is %s.\nDo not start SmarterMail: it stays stopped until you go on.")
             :format(place.service, place.address or "the floating address"),
-        look = function() return needs_nobody(place) end,
+        status = function() return needs_nobody(place) end,
     }
 end
 
@@ -1088,7 +1088,7 @@ end
 local function switch_checked(place)
     return step {
         name = "failover-checked", title = "the old disk has nothing new", on = "primary", deadline = 900,
-        look = function(_, checked)
+        status = function(_, checked)
             place.is_switch_checked = checked == "checked" or json_of(place) == false
             return place.is_switch_checked, "nothing is left to check"
         end,
@@ -1135,7 +1135,7 @@ local function paths_seen(place)
         name = "paths-seen", title = "the paths on " .. standby.name,
         human = ("In SmarterMail's web interface on %s, see that domains and settings are there, and that their paths "
             .. "are on %s."):format(standby.name, place.share),
-        look = function()
+        status = function()
             local moved, words = has_moved(place)
             if moved then
                 return true, words
@@ -1156,7 +1156,7 @@ local function queue_seen(place)
         human = ("Before this migration there was mail in %s that waited to be sent. Whoever serves from there "
             .. "sends it, maybe once more.\nLook through that folder, and remove what was sent.")
             :format(files.join(primary, share, QUEUE)),
-        look = function()
+        status = function()
             return shared_folder.nothing_waits(primary, share, QUEUE)
         end,
     }
@@ -1168,7 +1168,7 @@ local function ports_bound(place)
         name = "bindings", title = "the ports on " .. primary.name,
         human = ("In SmarterMail's web interface: Settings, Bindings, IP Address. Bind all ports to %s, and none to "
             .. "any other address."):format(address or "the floating address"),
-        look = address and function()
+        status = address and function()
             return bindings.ports_are_bound(primary, place.spec.ports)
         end or nil,
     }
@@ -1180,7 +1180,7 @@ local function sites_bound(place)
         name = "iis", title = "the IIS bindings",
         human = ("In IIS Manager on each server: Sites, SmarterMail, Bindings. Bind the site to %s.")
             :format(address or "the floating address"),
-        look = address and function()
+        status = address and function()
             for _, node in ipairs(group.nodes) do
                 local so, detail = bindings.sites_are_bound(node)
                 if not so then
@@ -1206,7 +1206,7 @@ local function ending(place, parts, list)
         paths_seen(place),
         licence(place, standby, "activate", "paths-seen"),
         setup.stopped(parts { name = "stop-standby", title = "SmarterMail stopped again", on = "standbys",
-            after = "start-standby", holds_until = "start-primary", unbroken = true }),
+            after = "start-standby", undo_until = "start-primary", unbroken = true }),
         setup.started(parts { name = "start-primary", title = "SmarterMail on " .. primary.name, node = primary,
             after = "start-standby", unbroken = true, stays = function() return is_half_undone(place) end }),
         licence(place, primary, "re-activate", "start-primary"),
@@ -1246,7 +1246,7 @@ function smartermail_setup.steps(spec)
     end
     local function stopped(place, name, on)
         return setup.stopped(parts { name = name, title = "SmarterMail stopped", on = on,
-            holds_until = on ~= "standbys" and "start-primary" or nil,
+            undo_until = on ~= "standbys" and "start-primary" or nil,
             unless = function() return uses_share(place) end, stays = function() return awaits_person(place) end })
     end
     local all, settings = new_place(true), new_place(false)

@@ -25,8 +25,8 @@ local function new(cidr, interface)
         start = request "add", stop = request "delete", status = request "present",
         -- The neighbours may have learned the address from a node that should not have had it.
         after_stop = function(node)
-            local active = group.holder
-            if active and active ~= node and active.serving then
+            local active = group.active_node
+            if active and active ~= node and active.running then
                 _G.address { op = "announce", node = active, address = cidr, interface = interface, timeout = 5 }
             end
         end,

@@ -76,12 +76,12 @@ function Copy:update_record(node, state, began)
     local is_mirrored = state.disk == "UpToDate" and state.peer == "UpToDate" and not next(self.unsafe)
     -- An active node that writes although it is recorded as stale was promoted by a person's force.
     local is_current = state.disk == "UpToDate"
-        and ((only or node.name) == node.name or is_primary and node.holds and state.suspended == "no")
+        and ((only or node.name) == node.name or is_primary and node.owns_group and state.suspended == "no")
     -- A stale node may not have noticed the cut yet, so its word counts only after it has.
     if is_mirrored and (is_current or self.has_lagged) then
         record:set_only_copy(self.name, nil)
         return true
-    elseif is_current and (is_primary or state.waiter ~= 0 and node.holds) then
+    elseif is_current and (is_primary or state.waiter ~= 0 and node.owns_group) then
         record:set_only_copy(self.name, node.name)
         self.alone_at, self.has_lagged = now(), false
     elseif not is_current and began > self.alone_at and (state.peer == "none" or state.disk ~= "UpToDate") then
@@ -94,7 +94,7 @@ function Copy:act(node, state, is_current)
     local record = self.list:start_record()
     local only = record.only_copy[self.name]
     if state.peer == "none" and (state.waiter ~= 0 or state.suspended:find "fencing") then
-        local is_allowed = is_current and only == node.name and (node.holds or state.role == "Primary")
+        local is_allowed = is_current and only == node.name and (node.owns_group or state.role == "Primary")
         if is_allowed then
             record:await_durable()
             log("warning", ("DRBD %s: %s goes on without its peer, whose copy is stale from now on")
@@ -136,7 +136,7 @@ local function requirement(list, name)
     local copy = setmetatable({ name = name, list = list, unsafe = {}, checked_at = {}, alone_at = list.loaded_at },
         Copy)
     return { [list.probes[key] and key .. #list.required or key] = probe.custom { fall = 2, rise = 1,
-        every = math.min(list.settings.every, EVERY_MAX), timeout = 3 * list.settings.look_deadline,
+        every = math.min(list.settings.every, EVERY_MAX), timeout = 3 * list.settings.status_deadline,
         run = function(node) return copy:check(node) end } }
 end
 

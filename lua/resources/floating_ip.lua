@@ -70,7 +70,7 @@ local function taken_by(mac, place)
     return false, ("%s has %s, too: remove the address there"):format(mac, place.ip)
 end
 
---- A probe of the holder, for `tolerated` of fitness.needs and `way` of guards.better_place: it tells the
+--- A probe of the active node, for `tolerated` of fitness.needs and `way` of guards.better_place: it tells the
 --- neighbours again where the addresses are, as a router may have missed it. It fails if another machine answers
 --- for the first address, with that one's MAC address. That is the address of `via = "floating"`, so this probe
 --- can excuse those that ask there; floating_ip.add_further watches the others.
@@ -78,7 +78,7 @@ end
 ---@return Probe
 function floating_ip.announced(spec)
     return probe.custom {
-        every = spec.every, timeout = 3 + math.max(#own, 1), fall = 2, rise = 1, on = "holder", pure = true,
+        every = spec.every, timeout = 3 + math.max(#own, 1), fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
             local mac = another_has(node, own[1])
             local done, why = announce_all(node)
@@ -111,7 +111,7 @@ local function check_further(node, place, spec)
     return result.ok, detail
 end
 
---- Add probes of the holder for the addresses after the first: address2, address3 … Each fails if another machine
+--- Add probes of the active node for the addresses after the first: address2, address3 … Each fails if another machine
 --- answers for its address, or if the service takes no connection there. There are at most four. With more addresses,
 --- each probe goes on to the next of its addresses when one has passed.
 ---@param probes table<string, Probe>
@@ -123,7 +123,7 @@ function floating_ip.add_further(probes, spec)
         local current = first
         names[first - 1] = "address" .. first
         probes[names[first - 1]] = probe.custom {
-            every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "holder",
+            every = spec.every, timeout = 4 + spec.timeout, fall = 2, rise = 1, on = "active",
             pure = not own[first + FURTHER_MAX],
             run = function(node)
                 local ok, detail = check_further(node, own[current], spec)

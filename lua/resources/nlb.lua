@@ -128,7 +128,7 @@ function nlb.another_has(_, place)
     return other and (result.out:match "[%x:]+" or "another machine") or nil, result.ok
 end
 
---- A probe of the holder, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails if
+--- A probe of the active node, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails if
 --- another machine answers for the cluster's first address, with that one's MAC address. The monitor asks its own
 --- table of neighbours, so it sees that only in the cluster's network. Nothing is announced: a cluster has the same
 --- MAC address whichever node is started.
@@ -137,7 +137,7 @@ end
 function nlb.address_probe(spec)
     local place = group.addresses[1]
     return probe.custom {
-        every = spec.every, timeout = 4, fall = 2, rise = 1, on = "holder", pure = true,
+        every = spec.every, timeout = 4, fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
             local mac, ours = nlb.another_has(node, place)
             if mac then

@@ -11,7 +11,7 @@ local systemd  = require "systemd"
 
 local postfix = {}
 
-local LOOK = script_file "postfix/look.sh" .. "\n"
+local LOOK = script_file "postfix/status.sh" .. "\n"
 local START = 'postfix -c "$1" start'
 local STATUS = LOOK .. "exit $?"
 local STOP = LOOK .. script_file "postfix/stop.sh"
@@ -39,7 +39,7 @@ end
 function postfix.master_probe(spec)
     local request = { command = remote.shell(STATUS, spec.config or "/etc/postfix"), timeout = 3,
         asks = "service:postfix.running" }
-    return probe.custom { on = "holder", timeout = 4, fall = 2, rise = 1, pure = true, run = function(node)
+    return probe.custom { on = "active", timeout = 4, fall = 2, rise = 1, pure = true, run = function(node)
         local smtp = node[spec.smtp]
         if smtp.status == "ok" and smtp.seen_for > spec.overdue and node:exec(request).code == 3 then
             return false, "the master process of Postfix is dead"

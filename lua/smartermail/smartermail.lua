@@ -408,7 +408,7 @@ function smartermail.days_until(date)
         or error(("licence_until: there is no date %q; one is written like 2027-06-30"):format(date), 0)
 end
 
---- Probes of the API on the holder: `api`, its services run; `spool` does not grow; `licence` lasts.
+--- Probes of the API on the active node: `api`, its services run; `spool` does not grow; `licence` lasts.
 --- The last two say so in the log too. Unknown if nobody answers: the ports say more than that.
 --- None if address, user or secret is missing.
 ---@param set SmarterMailApiSettings
@@ -424,7 +424,7 @@ function smartermail.api_probes(set)
         end
     end
     local function made(run)
-        return probe.custom { every = set.api_every, timeout = 2 * timeout + 1, fall = 2, rise = 1, on = "holder",
+        return probe.custom { every = set.api_every, timeout = 2 * timeout + 1, fall = 2, rise = 1, on = "active",
             run = run }
     end
 

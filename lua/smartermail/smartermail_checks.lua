@@ -268,7 +268,7 @@ local function licence(spec, add)
         advice = "renew it, and activate it on the standby and then on the primary: Settings, Activation, Licensing",
         run = function()
             if ask then
-                local lasts, detail = ask(group.holder or group.nodes[1])
+                local lasts, detail = ask(group.active_node or group.nodes[1])
                 return lasts, detail
             elseif spec.licence_until then
                 local left = smartermail.days_until(spec.licence_until)

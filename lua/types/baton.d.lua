@@ -47,13 +47,13 @@
 ---@field state "unknown"|"Standby"|"Active"|"Degraded"|"FailingOver"|"FailingBack"
 ---@field state_why string
 ---@field state_for number   seconds in this state
----@field fit boolean?       the policy's verdict; nil: can't say
----@field fit_why string
----@field fit_for number     seconds since the verdict last changed
----@field holds boolean      it owns the group
----@field serving boolean?   result of the last status check; nil: can't say
----@field serving_why string
----@field out boolean        confirmed out: it does not serve, and nobody started anything there
+---@field healthy boolean?       the policy's verdict; nil: can't say
+---@field health_why string
+---@field health_for number     seconds since the verdict last changed
+---@field owns_group boolean      it owns the group
+---@field running boolean?   result of the last status check; nil: can't say
+---@field status_why string
+---@field clear boolean        confirmed stopped: it does not serve, and nobody started anything there
 ---@field wanted "failover"|"failback"|nil  an alarm from outside, or its all-clear, wants this node to
 ---   take over; see `alerts` of the policy
 ---@field wanted_why string  the source and text of that alarm
@@ -82,12 +82,12 @@ function Node:exec(request) end
 ---@field hosts table<string, string>       the address of each <host> of a <fence>, by its name
 ---@field where string                      "FILE:LINE", for error messages
 
---- The group. Name, floating … witnesses are known while the policy is loaded; the rest only
+--- The group. Name, floating … ping hosts are known while the policy is loaded; the rest only
 --- in verdicts, probes and actions.
 ---@class Group
 ---@field name string
 ---@field nodes Node[]        in order of preference
----@field holder Node?        nil: nobody owns the group
+---@field active_node Node?        nil: nobody owns the group
 ---@field epoch integer       of the last grant
 ---@field paused boolean
 ---@field moves number[]      age in seconds of each recent unplanned move
@@ -100,7 +100,7 @@ function Node:exec(request) end
 ---@field resources Element[] the children of <resources>, in start order
 ---@field requires Element[]  the <require> elements
 ---@field fences FenceElement[]  the <fence> elements
----@field witnesses string[]  "address:port" each
+---@field ping_hosts string[]  "address:port" each
 group = {}
 
 --- The <set name= value=/> of the configuration. Values that look like a number or true/false are
@@ -112,7 +112,7 @@ param = {}
 
 ---@alias Health fun(node: Node): boolean?, string?
 --- Third result: true if the node is unreachable (ssh failed); an action then ends at once.
----@alias Look fun(node: Node): boolean|Result|nil, string?, boolean?
+---@alias StatusCheck fun(node: Node): boolean|Result|nil, string?, boolean?
 ---@alias Guard fun(node: Node, group: Group): boolean, string?, number?
 
 --- One edge that the policy may propose. `when` returns true or false, the reason, and the seconds after
@@ -124,24 +124,24 @@ param = {}
 ---@field when Guard
 
 --- What is tried on a node before anything moves.
----@class Remedy
+---@class Remediation
 ---@field name? string           name in the journal; the name of `run` if missing
 ---@field when fun(node: Node): boolean, string?
 ---@field run "restart"|Action|fun(node: Node): boolean?, string?  "restart", on the active node only: Baton stops
 ---   the resources back to the first broken one, and starts them again
 ---@field deadline? number       of "restart": seconds for each start (the resource's timeout)
 ---@field requirement? boolean   it repairs a requirement and starts no resource, so it also runs while one fails
----@field attempts? integer      within `within`; then the holder may be given up (2)
+---@field attempts? integer      within `within`; then the active node may be given up (2)
 ---@field within? number         seconds (60)
----@field on? "holder"|"any"     "any": on the other nodes too ("holder")
+---@field on? "active"|"any"     "any": on the other nodes too ("active")
 
 --- What an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
 --- waiting time of `active_unhealthy_for` and `preferred_healthy_for`; all other guards still apply,
 --- and so do a pause and a hold.
 ---@class Alerts
----@field down? "nothing"|"failover"   away from the node that is reported down, if it is the holder;
----   an alarm that names no node refers to the holder ("nothing")
----@field clear? "nothing"|"failback"  to the preferred node, once it is fit ("nothing")
+---@field down? "nothing"|"failover"   away from the node that is reported down, if it is the active node;
+---   an alarm that names no node refers to the active node ("nothing")
+---@field clear? "nothing"|"failback"  to the preferred node, once it is healthy ("nothing")
 
 ---@class PolicySpec
 ---@field resources (Resource|Resource[])[]  started first to last, stopped last to first
@@ -151,7 +151,7 @@ param = {}
 ---@field warn_only? string[]           probes that the default health ignores
 ---@field health? Health                may this node serve? With a reason
 ---@field transitions? Transition[]     {}: the service never moves by itself
----@field remediation? (Remedy|function)[]  tried before a move; the module remediation makes the usual ones
+---@field remediation? (Remediation|function)[]  tried before a move; the module remediation makes the usual ones
 ---@field fence? Action[]               levels, mildest first, for a node that can't be confirmed stopped
 ---   They come before those of <fence>
 ---@field settings? table               the result of defaults.read, if the policy has settings of its own
@@ -159,8 +159,8 @@ param = {}
 ---   healthy if all probes are ok (true)
 ---@field status_every? number          seconds between two status checks (the setting `every`)
 ---@field settle? number                seconds after start-up before anything is started (10)
----@field look_deadline? number         seconds for one look (5)
----@field look_fall? integer            failed looks in a row until a holder counts as not serving (3)
+---@field status_deadline? number         seconds for one look (5)
+---@field status_fall? integer            failed looks in a row until an active node counts as not serving (3)
 ---@field alerts? Alerts                what an external alarm may trigger; if missing it is logged, and
 ---   moves nothing
 ---@field checks? Check[]               what must pass for the group to be ready
@@ -185,7 +185,7 @@ function policy(spec) end
 ---   pop3, http. After that the probe fails at once, whatever `fall` is (30)
 ---@field fall? integer    failures (or unknowns) in a row that change the status (3)
 ---@field rise? integer    successes in a row that change the status (2)
----@field on? "all"|"holder"|"others"  on which nodes; elsewhere it is "resting" ("all")
+---@field on? "all"|"active"|"others"  on which nodes; elsewhere it is "resting" ("all")
 ---@field via? "node"|"floating"  ask the first floating address, not the node's own ("node")
 
 probe = {}
@@ -215,7 +215,7 @@ function probe.ssh(spec) end
 ---@field host? string     an address, instead of the node's
 
 --- A heartbeat: an ICMP echo. If one is missed all other probes of the node run at once. A
---- holder that fails it answers nothing at all, so if there are fences it is fenced first, and
+--- active node that fails it answers nothing at all, so if there are fences it is fenced first, and
 --- only asked to stop if they fail. A node that has never answered is unknown, not failed: a firewall
 --- may drop pings. So is one that fails while the node answers another probe by TCP. A virtual server
 --- may freeze for longer than 0.3 s while it is moved or snapshotted: take 0.5 or more there.
@@ -229,7 +229,7 @@ function probe.ping(spec) end
 ---@field verify? boolean   check the certificate (false)
 ---@field ca_file? string   instead of the system's
 ---@field host? string      instead of the node's address
----@field tripwire? boolean|string  true: hold a connection to the holder open; when it ends, ask at
+---@field tripwire? boolean|string  true: hold a connection to the active node open; when it ends, ask at
 ---   once, and every 2 ms, until `fall` failures in a row or one ok have settled it. A pid file
 ---   ("/run/x.pid"): if the node is this machine, as with a Baton on every node, do so when that
 ---   process ends (false)
@@ -319,11 +319,11 @@ function probe.custom(spec) end
 
 ---@class AlertProbe
 ---@field expires? number  seconds after which the status becomes unknown again (86400)
----@field on? "all"|"holder"|"others"  ("all")
+---@field on? "all"|"active"|"others"  ("all")
 
 --- What an external monitoring system reports about a node: failed after "down", ok after the all-clear. The probe
 --- never runs; a report (`baton alert`, POST /v1/groups/GROUP/alerts) sets it at once. It is unknown until the
---- first report. An alarm that names no node refers to the holder at the time the alarm begins.
+--- first report. An alarm that names no node refers to the active node at the time the alarm begins.
 ---@param spec AlertProbe
 ---@return Probe
 function probe.alert(spec) end
@@ -340,7 +340,8 @@ function probe.alert(spec) end
 ---@class ActionSpec
 ---@field name string
 ---@field run? fun(node: Node): boolean|Result|nil, string?
----@field look? Look          has the action reached its goal?
+---@field status? StatusCheck  has the action reached its goal?
+---@field is_off? StatusCheck  of a fence: is the node off? It must not change anything (`status`)
 ---@field effect? string      what it changes, THING.VERB: "service:postfix.stop", "address.add".
 ---@field deadline? number    seconds for one attempt (10)
 ---@field attempts? integer   (1)
@@ -385,7 +386,7 @@ function check(spec) end
 ---@field name string
 ---@field title? string     (the name)
 ---@field on? "group"|"each"|"primary"|"standbys"  "group": once, without a node ("group")
----@field look? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  is it done? Asked in every
+---@field status? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  is it done? Asked in every
 ---   run, even if it was done before. Third: what `undo` must know, written down before `run` begins
 ---@field plan? fun(node?: Node): string[]  one line for each thing that would change
 ---@field run? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  third: what `undo`
@@ -398,7 +399,7 @@ function check(spec) end
 ---@field after? string     name of an earlier step that changes what `look` sees: if that one would
 ---   run, a dry run does not ask `look` but `plan`. Also, as soon as this step
 ---   has begun, that one is not checked again
----@field holds_until? string     name of a later step: if the run ends before that is done, this one is undone at
+---@field undo_until? string     name of a later step: if the run ends before that is done, this one is undone at
 ---   once, so that a service stays stopped no longer than needed
 ---@field unbroken? boolean       adjacent steps with this flag are not interrupted: once the first has begun, the run
 ---   finishes them all even if asked to stop. Between a stop and a start nobody would serve
@@ -650,17 +651,17 @@ function secret(name) end
 
 -- ---- Guards: `require "guards"` and `require "damping"`, or by name alone -----------------------------
 
---- Nobody owns the group, or its holder has been unfit for `s` seconds.
+--- Nobody owns the group, or its active node has been unhealthy for `s` seconds.
 ---@param s number
 ---@return Guard
 function active_unhealthy_for(s) end
 
---- The node is preferred over the holder and has been fit and standing by for `s` seconds.
+--- The node is preferred over the active node and has been fit and standing by for `s` seconds.
 ---@param s number
 ---@return Guard
 function preferred_healthy_for(s) end
 
---- An all-clear from outside wants a failback to the node, and it is fit: for a policy that moves back
+--- An all-clear from outside wants a failback to the node, and it is healthy: for a policy that moves back
 --- only then. See `alerts` of the policy.
 ---@return Guard
 function all_clear() end
@@ -691,7 +692,7 @@ function not_flapping(spec) end
 ---@return Guard
 function damped(spec) end
 
---- A criterion for `health`: unfit above `worse`, fit again only below `better`.
+--- A criterion for `health`: unhealthy above `worse`, healthy again only below `better`.
 ---@param spec { probe: string, field?: "value"|"latency", better: number, worse: number }
 ---@return fun(node: Node): boolean, string
 function hysteresis(spec) end
@@ -706,7 +707,7 @@ function grace(s) end
 ---@return Guard
 function within_hours(spec) end
 
---- A move would help: false if the holder's only fault also affects this node.
+--- A move would help: false if the active node's only fault also affects this node.
 ---@param spec { shared: string[], own: string[], way?: string[], taken?: { probe: string, explains: string[] } }
 ---@return Guard
 function better_place(spec) end

@@ -27,7 +27,7 @@ function set(settings) end
 --- The nodes that serve at the start; the preferred node if missing, {}: nobody.
 ---@param nodes string[]
 ---@return Part
-function serving(nodes) end
+function running(nodes) end
 
 --- One action or more, at that time, or when a step of a handover begins.
 ---@param when number|Moment
@@ -251,7 +251,7 @@ function slow(one, other, seconds, options) end
 ---@param other string
 ---@param options? { one_way?: boolean }  from the first to the second only
 ---@return ScenarioAction
-function mend(one, other, options) end
+function restore_link(one, other, options) end
 
 --- The share is gone, on one node or everywhere.
 ---@param node? string
@@ -403,7 +403,7 @@ function roll_back_store() end
 --- The node's fencing token is lost.
 ---@param node string
 ---@return ScenarioAction
-function forget_mark(node) end
+function lose_fencing_token(node) end
 
 -- ---- The daemon, and who commands it --------------------------------------------------------------------
 
@@ -531,7 +531,7 @@ function expect.failing_back(node, when) end
 ---@param node string
 ---@param when? When
 ---@return Part
-function expect.holder(node, when) end
+function expect.owner(node, when) end
 
 --- The node really serves, and no other does; or "nobody".
 ---@param node string
@@ -539,10 +539,10 @@ function expect.holder(node, when) end
 ---@return Part
 function expect.serves(node, when) end
 
----@param kind "two-serve"|"unconfirmed"|"moves"|"policy"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
+---@param kind "split-brain"|"unconfirmed"|"moves"|"policy"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
 ---@param when? When
 ---@return Part
-function expect.hold(kind, when) end
+function expect.blocked(kind, when) end
 
 --- No outage of the client was longer than this.
 ---@param bound { at_most: number, from?: number, to?: number }
@@ -554,7 +554,7 @@ function expect.outage(bound) end
 ---@return Part
 function expect.moves(count) end
 
----@param what "two nodes serve"|"nobody serves"|"a move"|"a failover"|"a failback"|"a failed move"|"a fence"|"a hold"|"a command"
+---@param what "two nodes serve"|"nobody serves"|"a move"|"a failover"|"a failback"|"a failed move"|"a fence"|"a block"|"a command"
 ---@return Part
 function expect.never(what) end
 
@@ -562,12 +562,12 @@ function expect.never(what) end
 ---@param text string|string[]
 ---@param when? When
 ---@return Part
-function expect.said(text, when) end
+function expect.logged(text, when) end
 
 ---@param text string
 ---@param when? When
 ---@return Part
-function expect.not_said(text, when) end
+function expect.not_logged(text, when) end
 
 --- That row of the decision table applies at some time.
 ---@param number integer

@@ -120,8 +120,8 @@ static void policy(void)
         began = now_s(CLOCK_MONOTONIC);
         policy_round(host, true);
         for (node = 0; node < group->n_nodes; node++) {
-            if (policy_fit(host, node, &verdict, &error) != BATON_OK) {
-                die("policy_fit", &error);
+            if (policy_health(host, node, &verdict, &error) != BATON_OK) {
+                die("policy_health", &error);
             }
             for (t = 0; t < n_transitions; t++) {
                 policy_guard(host, t, node, &verdict, &error);

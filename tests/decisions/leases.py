@@ -23,7 +23,7 @@ class Leases:
         return tuple(s)
 
     def choose(self, s, me, reach):
-        """As the holder sees it, or the one whose turn it is to take a free lease."""
+        """As the owner sees it, or the one whose turn it is to take a free lease."""
         g, o = self.g, me * PER
         if not reach:
             return me if s[o + LEASE] and not s[o + REST] else NOBODY
@@ -42,11 +42,11 @@ class Leases:
         mine, key = s[o + LEASE] > 0, s[g + KEY]
         best = self.choose(s, me, reach) if mine or reach and key == NOBODY else NOBODY
         if mine:
-            state = ("out", "part", "serves")[s[o + RUN]]
-        else:      # of another holder its own Baton thinks; without the store nobody knows who it is
-            state = "unseen" if not reach else "out" if key == NOBODY else "serves"
+            state = ("clear", "partial", "serves")[s[o + RUN]]
+        else:      # of another owner its own Baton thinks; without the store nobody knows who it is
+            state = "unseen" if not reach else "clear" if key == NOBODY else "serves"
         other = not mine and s[o + RUN] > 0
-        said = state == "out" and not mine and any(   # each says in the store what runs with it
+        said = state == "clear" and not mine and any(   # each says in the store what runs with it
             s[i * PER + RUN] and not s[i * PER + CUT] for i in range(self.n))
         f = BIT[state] | BIT["other"] * (other or said) | BIT["ready"] * (best != NOBODY) | BIT["away"] * (mine and best not in (NOBODY, me))
         if s[g + PAUSED] and not other:     # a pause does not lengthen a lease

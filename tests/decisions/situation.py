@@ -4,7 +4,7 @@ import os
 
 C = ctypes.CDLL(os.environ["SITUATION"])
 SERVERS_MAX = 16
-NAMES = ["", "holder", "next", "other", "hidden", "in the way", "that node"]   # in the order of enum decision_server
+NAMES = ["", "owner", "next", "other", "hidden", "in the way", "that node"]   # in the order of enum decision_server
 
 
 def fields(words, kind):
@@ -17,7 +17,7 @@ class Server(ctypes.Structure):
 
 
 class Situation(ctypes.Structure):
-    _fields_ = (fields("n_servers", ctypes.c_int) + [("server", Server * SERVERS_MAX)] + fields("holder", ctypes.c_int) +
+    _fields_ = (fields("n_servers", ctypes.c_int) + [("server", Server * SERVERS_MAX)] + fields("owner", ctypes.c_int) +
                 fields("elsewhere recorded busy", ctypes.c_bool) + fields("ordered", ctypes.c_int) + fields("unsure paused leaves", ctypes.c_bool) +
                 fields("target worked stuck", ctypes.c_int) + fields("may_fence repair asks", ctypes.c_bool) +
                 fields("home", ctypes.c_int))

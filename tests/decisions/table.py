@@ -12,7 +12,7 @@ def bits(names):
     return sum(BIT[name] for name in names)
 
 
-ROWS = [(row["id"], bits(row["needs"]), bits(row["bars"]), row["order"], row.get("server", ""), row["why"])
+ROWS = [(row["id"], bits(row["needs"]), bits(row["bars"]), row["operation"], row.get("server", ""), row["why"])
         for row in SAID["rows"]]
 
 

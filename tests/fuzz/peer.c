@@ -13,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int status = peer_parse((const char *)data, len, &request);
 
     if (status == 200) {
-        fuzz_must(request.epoch >= 0 && request.hold_ms > 0);
+        fuzz_must(request.epoch >= 0 && request.consent_ms > 0);
         fuzz_must(strlen(request.group) > 0 && strlen(request.owner) < GROUP_NAME_MAX);
     }
     fuzz_must(status != 0 || len < PEER_BYTES_MAX);

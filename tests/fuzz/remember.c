@@ -28,7 +28,7 @@ void remember_remove(void)
     }
 }
 
-/* What a group begins with must be fit for it, however odd the records are. */
+/* What a group begins with must be healthy for it, however odd the records are. */
 static void begin_with(const struct group_memory *memory)
 {
     struct group_event tick = {.kind = GROUP_EV_TICK};

@@ -11,8 +11,8 @@ struct group *some_group(const struct group_memory *memory, bool peers)
     struct group_rules rules = {
         .n_probes = 1,
         .probe = {{.name = "smtp", .rise = 2, .fall = 3}},
-        .look_deadline_ms = 1000,
-        .look_fall = 2};
+        .status_deadline_ms = 1000,
+        .status_fall = 2};
     struct group_setup setup = {
         .site =
             &(struct site){

@@ -1,10 +1,10 @@
 /* The leased baton as a model for spin: can two nodes ever serve?
  *
  * In plain words. A store keeps one baton: who has it, and with which epoch. It is bound to the
- * lease of its holder, and is free when that lease runs out. Every node has a daemon, a service,
+ * lease of its active node, and is free when that lease runs out. Every node has a daemon, a service,
  * and a guardian that outlives the daemon. A daemon renews its lease, hears what the store says
  * (a "word"), takes the free baton (acquire), passes it on, or releases it. Among nodes with
- * failsafe a holder may also ask the others to keep still, and live on their promises. A daemon
+ * failsafe an active node may also ask the others to keep still, and live on their promises. A daemon
  * may stall at any moment, also between deciding to start the service and doing it, and may be
  * killed and started again, when it has forgotten everything.
  *
@@ -23,7 +23,7 @@
  *              a tick against the store's within each lease or promise, the dangerous way round
  *   MESSAGES   requests, answers and words take any time, or are lost. A request that its sender
  *              has given up, or whose sender has died, may still be carried out. No stalls
- *   FAILSAFE   the holder may ask the others
+ *   FAILSAFE   the active node may ask the others
  *   N=3        three nodes, none of which passes the baton
  *   CALM       no daemon stalls or dies
  *   EPOCHS=3   it ends after the third grant; else after the second. The first is given
@@ -95,7 +95,7 @@
 
 /* ---- The store ---- */
 
-byte holder = 0, epoch = 1;
+byte owner = 0, epoch = 1;
 byte lease[N]; /* ticks that it has still; 0: gone */
 
 /* ---- Nodes ---- */
@@ -218,16 +218,16 @@ inline forget_asking(i)
 inline carry_out(what, e)
 {
     if
-    :: what == ACQUIRE && holder == NOBODY && epoch + 1 == e && lease[i] > 0 ->
-        holder = i;
+    :: what == ACQUIRE && owner == NOBODY && epoch + 1 == e && lease[i] > 0 ->
+        owner = i;
         epoch = e;
         done = true
-    :: what >= PASS && holder == i && epoch + 1 == e && lease[what - PASS] > 0 ->
-        holder = what - PASS;
+    :: what >= PASS && owner == i && epoch + 1 == e && lease[what - PASS] > 0 ->
+        owner = what - PASS;
         epoch = e;
         done = true
-    :: what == RELEASE && holder == i && epoch == e ->
-        holder = NOBODY;
+    :: what == RELEASE && owner == i && epoch == e ->
+        owner = NOBODY;
         done = true
     :: else -> done = false
     fi
@@ -235,7 +235,7 @@ inline carry_out(what, e)
 
 inline read_word()
 {
-    word[i] = (holder == i -> MINE : (holder == NOBODY -> FREE : OTHER));
+    word[i] = (owner == i -> MINE : (owner == NOBODY -> FREE : OTHER));
     word_epoch[i] = (word[i] == OTHER -> 0 : epoch)
 }
 
@@ -505,7 +505,7 @@ active [N] proctype Node()
 #else
     :: d_step { lives(i) -> read_word(); believe(); forget_word(i) }
     :: d_step {
-        lives(i) && holder == NOBODY && lease[i] > 0 && !promised(i) && epoch < EPOCHS ->
+        lives(i) && owner == NOBODY && lease[i] > 0 && !promised(i) && epoch < EPOCHS ->
         read_word();
         believe();
         forget_word(i);
@@ -562,7 +562,7 @@ active [N] proctype Node()
     :: d_step { daemon[i] != NEW || !out(i) || request[i] != 0 -> die() }
 #endif
 #ifdef FAILSAFE
-    /* The holder asks the others, and they answer. A no is a silence. */
+    /* The active node asks the others, and they answer. A no is a silence. */
     :: d_step {
         daemon[i] == UP && holds[i] && serves[i] && left[i] > 0 && !asking[i] ->
         asking[i] = true;
@@ -692,7 +692,7 @@ active proctype Clock()
             :: else
             fi;
             if
-            :: lease[i] == 0 && holder == i -> holder = NOBODY
+            :: lease[i] == 0 && owner == i -> owner = NOBODY
             :: else
             fi;
 #ifdef FAILSAFE

@@ -7,7 +7,7 @@ local observed = minihost.observed
 
 local function by_http(answer, spec)
     local host = minihost.new { answer = answer }
-    return host, host.require "fence".http(spec), host.node("server01", { holds = true })
+    return host, host.require "fence".http(spec), host.node("server01", { owns_group = true })
 end
 
 test("http: with `off` it counts when that says so", function()
@@ -19,9 +19,9 @@ test("http: with `off` it counts when that says so", function()
         url = function(of) return "https://cloud/servers/" .. of.name .. "/stop" end, secret = "cloud",
         off = { url = function(of) return "https://cloud/servers/" .. of.name end, match = '"status":"stopped"' },
     })
-    equal((level.look(node)), false)
+    equal((level.status(node)), false)
     equal((level.run(node)), true)
-    equal((level.look(node)), true)
+    equal((level.status(node)), true)
     equal(host.requests[2].url, "https://cloud/servers/server01/stop")
     equal(host.requests[2].secret, "cloud")
     equal(host.requests[2].effect, "server01.power.off")
@@ -58,7 +58,7 @@ test("share: a Windows server gets it back only when it is seen stopped", functi
     local node = host.node("server01", { address = "10.9.0.1", transport = "winrm" })
     local back = configured(host, SHARE, { stub_resource(host, function() return runs end) }).remediation[1]
     local function due(serving, access)
-        return (back.when { name = "server01", transport = "winrm", serving = serving,
+        return (back.when { name = "server01", transport = "winrm", running = serving,
             share_access = observed(access) })
     end
     equal({ due(nil, "failed"), due(true, "failed"), due(false, "ok"), due(false, "failed") },
@@ -131,7 +131,7 @@ test("arp: a request that has not listened for its second is no silence", functi
     local function fenced(latency)
         local host = minihost.new { answer = function() return { latency = latency } end }
         local node = host.node "server01"
-        host.node("server02", { serving = false })
+        host.node("server02", { running = false })
         local list = { { kind = "address", status = { address = "10.9.0.100/24", interface = "eth0" } },
             loaded_at = 0 }
         return configured(host, { kind = "arp" }, list)[1].run(node), #host.requests
@@ -144,7 +144,7 @@ test("nlb: the other nodes do it, one after another", function()
     local host = minihost.new { answer = function(request)
         return request.node.name == "server02" and { code = 1, err = "Access is denied\n" } or {}
     end }
-    local node = host.node("server01", { holds = true })
+    local node = host.node("server01", { owns_group = true })
     host.node "server02"
     host.node "server03"
     equal({ host.require "fence".nlb { interface = "WAN" }.run(node) }, { true, "exit 0" })
@@ -157,7 +157,7 @@ end)
 
 test("nlb: a service that can't be seen stopped would go on without its clients", function()
     local host = minihost.new {}
-    local node = host.node("server01", { holds = true, serving = true })
+    local node = host.node("server01", { owns_group = true, running = true })
     host.node "server02"
     local runs = true
     local mail = stub_resource(host, function() return runs end)
@@ -175,17 +175,17 @@ end)
 test("nlb: it counts when another node says that it is stopped", function()
     local state = {}
     local host = minihost.new { answer = function(request) return state[request.node.name] end }
-    local node = host.node("server01", { holds = true })
+    local node = host.node("server01", { owns_group = true })
     local level = host.require "fence".nlb { interface = "WAN" }
-    equal({ level.look(node) }, { nil, "there is no other node to do it" })
+    equal({ level.status(node) }, { nil, "there is no other node to do it" })
     host.node "server02"
     host.node "server03"
     state.server02 = { code = 1, err = "RPC server is unavailable\n" }
-    equal({ level.look(node) }, { false, "its NLB node is started, as server03 says" })
+    equal({ level.status(node) }, { false, "its NLB node is started, as server03 says" })
     state.server03 = { code = 3 }
-    equal({ level.look(node) }, { true, "its NLB node is stopped, as server03 says" })
+    equal({ level.status(node) }, { true, "its NLB node is stopped, as server03 says" })
     state.server03 = { code = 5 } -- on its way
-    local there, why = level.look(node)
+    local there, why = level.status(node)
     equal(there, nil)
     says(why, "server02: can't say: RPC server is unavailable; server03: ")
     state.server03 = { code = 1, err = "no\n" }

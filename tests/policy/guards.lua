@@ -5,10 +5,10 @@ local minihost = require "minihost"
 local equal, says, refuses, test = minihost.equal, minihost.says, minihost.refuses, minihost.test
 local observed = minihost.observed
 
-local function pair(holder, target, options)
+local function pair(active_node, target, options)
     local host = minihost.new(options or {})
-    holder.holds = true
-    return host, host.node("server01", holder), host.node("server02", target or {})
+    active_node.owns_group = true
+    return host, host.node("server01", active_node), host.node("server02", target or {})
 end
 
 test("active_unhealthy_for: nobody holds", function()
@@ -20,32 +20,32 @@ test("active_unhealthy_for: nobody holds", function()
 end)
 
 test("active_unhealthy_for: says how long of how long, why, and when it clears", function()
-    local host, _, target = pair { fit = false, fit_for = 4, fit_why = "smtp failed 3/3" }
+    local host, _, target = pair { healthy = false, health_for = 4, health_why = "smtp failed 3/3" }
     local holds, why, again = host.require "guards".active_unhealthy_for(6)(target, host.group)
     equal(holds, false)
-    equal(why, "server01 unfit for 4 s of 6 s: smtp failed 3/3")
+    equal(why, "server01 unhealthy for 4 s of 6 s: smtp failed 3/3")
     equal(again, 2)
 end)
 
 test("active_unhealthy_for: true when the time is over, and at once with 0", function()
-    local host, holder, target = pair { fit = false, fit_for = 6 }
+    local host, active_node, target = pair { healthy = false, health_for = 6 }
     local guards = host.require "guards"
     equal((guards.active_unhealthy_for(6)(target, host.group)), true)
-    holder.fit_for = 0
+    active_node.health_for = 0
     equal((guards.active_unhealthy_for(6)(target, host.group)), false)
     equal((guards.active_unhealthy_for(0)(target, host.group)), true)
 end)
 
-test("active_unhealthy_for: a fit or unknown holder is not given up", function()
-    local host, holder, target = pair { fit = true, fit_for = 900 }
+test("active_unhealthy_for: a healthy or unknown active node is not given up", function()
+    local host, active_node, target = pair { healthy = true, health_for = 900 }
     local guard = host.require "guards".active_unhealthy_for(0)
-    equal({ guard(target, host.group) }, { false, "server01 owns the group and is fit" })
-    holder.fit, holder.fit_why = nil, "share is unknown"
+    equal({ guard(target, host.group) }, { false, "server01 owns the group and is healthy" })
+    active_node.healthy, active_node.health_why = nil, "share is unknown"
     local holds, why, again = guard(target, host.group)
     equal(holds, false)
-    equal(why, "can't say whether server01 is fit: share is unknown")
+    equal(why, "can't say whether server01 is healthy: share is unknown")
     equal(again, nil)
-    equal((guard(holder, host.group)), false)
+    equal((guard(active_node, host.group)), false)
 end)
 
 test("active_unhealthy_for: a time that is none is refused when the policy is loaded", function()
@@ -55,16 +55,16 @@ test("active_unhealthy_for: a time that is none is refused when the policy is lo
 end)
 
 test("preferred_healthy_for: needs preference, fitness and a time of both", function()
-    local host, holder, node = pair({ priority = 2 }, { priority = 1, fit_for = 900, state_for = 500 })
+    local host, active_node, node = pair({ priority = 2 }, { priority = 1, health_for = 900, state_for = 500 })
     local guard = host.require "guards".preferred_healthy_for(600)
-    equal({ guard(node, host.group) }, { false, "server02 fit for 500 s of 600 s", 100 })
+    equal({ guard(node, host.group) }, { false, "server02 healthy for 500 s of 600 s", 100 })
     node.state_for = 700
     equal((guard(node, host.group)), true)
-    node.fit, node.fit_why = false, "imap failed"
-    equal({ guard(node, host.group) }, { false, "server02 is not fit: imap failed" })
-    holder.priority = 1
+    node.healthy, node.health_why = false, "imap failed"
+    equal({ guard(node, host.group) }, { false, "server02 is not healthy: imap failed" })
+    active_node.priority = 1
     says(select(2, guard(node, host.group)), "not preferred over server01")
-    host.group.holder = nil
+    host.group.active_node = nil
     equal((guard(node, host.group)), false)
 end)
 
@@ -164,8 +164,8 @@ end)
 test("hysteresis: between the thresholds the last verdict stays", function()
     local host = minihost.new {}
     local steady = host.require "damping".hysteresis { probe = "clock", better = 1, worse = 2 }
-    local function at(value, fit)
-        return (steady(host.node("n", { fit = fit, clock = observed("ok", { value = value }) })))
+    local function at(value, healthy)
+        return (steady(host.node("n", { healthy = healthy, clock = observed("ok", { value = value }) })))
     end
     equal({ at(-2.5, true), at(1.5, true), at(1.5, false), at(-0.5, false) }, { false, true, false, true })
 end)
@@ -173,68 +173,69 @@ end)
 test("isolation: any answer counts, a refusal too; silence of all does not", function()
     local silent = { ["10.9.0.254"] = true, ["192.0.2.7"] = true }
     local host = minihost.new {
-        group = { gateway = "10.9.0.254", witnesses = { "192.0.2.7:53" } },
+        group = { gateway = "10.9.0.254", ping_hosts = { "192.0.2.7:53" } },
         answer = function(request)
             return { code = 1, detail = "no", refused = not silent[request.host] }
         end,
     }
-    local look = host.require "isolation".look
-    equal({ look(0.8) }, { false, "no answer from gateway 10.9.0.254, witness 192.0.2.7:53" })
+    local status = host.require "isolation".status
+    equal({ status(0.8) }, { false, "no answer from gateway 10.9.0.254, ping host 192.0.2.7:53" })
     equal({ host.requests[1].kind, host.requests[1].timeout }, { "ping", 0.4 })
     equal({ host.requests[2].host, host.requests[2].port }, { "192.0.2.7", 53 })
     silent["192.0.2.7"] = nil
-    equal({ look(0.8) }, { true, "answer from witness 192.0.2.7:53" })
-    host.group.witnesses = { "[2001:db8::7]:53" }
-    look(0.8)
+    equal({ status(0.8) }, { true, "answer from ping host 192.0.2.7:53" })
+    host.group.ping_hosts = { "[2001:db8::7]:53" }
+    status(0.8)
     equal(host.requests[#host.requests].host, "2001:db8::7")
-    host.group.gateway, host.group.witnesses = nil, {}
-    equal((look(0.8)), true)
+    host.group.gateway, host.group.ping_hosts = nil, {}
+    equal((status(0.8)), true)
 end)
 
-test("isolation: while the gateway answers no witness is asked", function()
-    local host = minihost.new { group = { gateway = "10.9.0.254", witnesses = { "192.0.2.7:53" } } }
-    equal({ host.require "isolation".look(0.8) }, { true, "answer from gateway 10.9.0.254" })
+test("isolation: while the gateway answers no ping host is asked", function()
+    local host = minihost.new { group = { gateway = "10.9.0.254", ping_hosts = { "192.0.2.7:53" } } }
+    equal({ host.require "isolation".status(0.8) }, { true, "answer from gateway 10.9.0.254" })
     equal(#host.requests, 1)
 end)
 
 test("not_isolated: a heartbeat that fails counts once the gateway has answered since", function()
-    local host, holder, target = pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
+    local host, active_node, target = pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
         alive = observed("failed", { since_for = 0.1, seen_for = 0.05, latency = 0.05 }) },
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated("uplink", { probe = "alive", fails_in = 0.2 })
     equal({ guard(target, host.group) },
         { false, "server01 is silent, but the controller may be cut off: waiting for uplink" })
-    holder.uplink = observed("ok", { since_for = 600, seen_for = 0.25 })
+    active_node.uplink = observed("ok", { since_for = 600, seen_for = 0.25 })
     equal((guard(target, host.group)), true)
 end)
 
 test("not_isolated: blocks while the probe has failed where it is made", function()
-    local host, holder, target = pair({ uplink = observed("failed", { detail = "no answer from gateway 10.9.0.254" }) },
+    local host, active_node, target = pair({ uplink = observed("failed",
+        { detail = "no answer from gateway 10.9.0.254" }) },
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
     equal({ guard(target, host.group) },
         { false, "the controller may be the one that is cut off: no answer from gateway 10.9.0.254" })
-    holder.uplink = observed "unknown"
+    active_node.uplink = observed "unknown"
     equal((guard(target, host.group)), true)
 end)
 
 test("not_isolated: what was seen while it was cut off does not count", function()
-    local host, holder, target = pair({ uplink = observed("ok", { since_for = 2 }),
+    local host, active_node, target = pair({ uplink = observed("ok", { since_for = 2 }),
         smtp = observed("failed", { seen_for = 1.5, latency = 1 }) }, { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
     equal({ guard(target, host.group) },
         { false, "the controller may have been cut off until 2 s ago: waiting for a new smtp probe" })
-    holder.smtp = observed("failed", { seen_for = 0.5, latency = 1, last = "ok" })
+    active_node.smtp = observed("failed", { seen_for = 0.5, latency = 1, last = "ok" })
     equal({ guard(target, host.group) },
         { false, "server01 may be well again: the last smtp probe did not fail" })
-    holder.smtp = observed("failed", { seen_for = 0.5, latency = 1 })
+    active_node.smtp = observed("failed", { seen_for = 0.5, latency = 1 })
     equal((guard(target, host.group)), true)
-    holder.smtp = observed "ok" -- unfit for another reason
+    active_node.smtp = observed "ok" -- unhealthy for another reason
     equal((guard(target, host.group)), true)
 end)
 
 test("better_place: a fault of the shared thing waits for a fresh look from the target", function()
-    local host, holder, target = pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
+    local host, active_node, target = pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
         { smtp = observed "ok", share = observed("ok", { seen_for = 8 }) })
     local guard = host.require "guards".better_place { shared = { "share" }, own = { "smtp" } }
     equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a new probe from server02" })
@@ -244,11 +245,11 @@ test("better_place: a fault of the shared thing waits for a fresh look from the 
     equal((guard(target, host.group)), true)
     target.share = observed "failed"
     equal({ guard(target, host.group) }, { false, "share failed on server02 too: there is no better place" })
-    holder.smtp = observed "failed"
+    active_node.smtp = observed "failed"
     equal({ guard(target, host.group) }, { true, "smtp failed on server01 itself" })
 end)
 
-test("better_place: a target that has just failed alike is none; one that is fit with that fault is", function()
+test("better_place: a target that has just failed alike is none; one that is healthy with that fault is", function()
     local host, _, target = pair({ smtp = observed "failed" }, { smtp = observed("ok", { last = "failed" }) })
     local guard = host.require "guards".better_place { shared = {}, own = { "smtp" } }
     equal({ guard(target, host.group) }, { false, "smtp failed on server02 too: there is no better place" })
@@ -258,37 +259,37 @@ end)
 
 test("fitness.needs: names all that failed; unknown hides nothing", function()
     local host = minihost.new {}
-    local fit = host.require "fitness".needs { "share", "smtp", shared = { "share" }, tolerated = { "clock" } }
+    local healthy = host.require "health".needs { "share", "smtp", shared = { "share" }, tolerated = { "clock" } }
     local node = host.node("server01", { share = observed("unknown", { run = 4 }), clock = observed "ok",
         smtp = observed("failed", { run = 3, detail = "connection refused" }) })
-    equal({ fit(node) }, { false, "smtp failed 3 times: connection refused" })
+    equal({ healthy(node) }, { false, "smtp failed 3 times: connection refused" })
     node.smtp = observed "ok"
-    equal((fit(node)), nil)
-    says(select(2, fit(node)), "share is unknown 4 times: fine")
+    equal((healthy(node)), nil)
+    says(select(2, healthy(node)), "share is unknown 4 times: fine")
     node.share = observed "ok"
-    equal((fit(node)), true)
+    equal((healthy(node)), true)
 end)
 
 test("fitness.needs: the share failed on all nodes, and there is no better place", function()
     local host = minihost.new {}
-    local fit = host.require "fitness".needs { "share", shared = { "share" } }
+    local healthy = host.require "health".needs { "share", shared = { "share" } }
     local first = host.node("server01", { share = observed("failed", { run = 3, detail = "stale handle" }) })
     local second = host.node("server02", { share = observed "ok" })
-    equal({ fit(first) }, { false, "share failed 3 times: stale handle" })
+    equal({ healthy(first) }, { false, "share failed 3 times: stale handle" })
     second.share = observed "failed"
-    says(select(2, fit(first)), "share failed on all nodes: there is no better place")
+    says(select(2, healthy(first)), "share failed on all nodes: there is no better place")
 end)
 
 test("fitness.needs: a clock that is unknown, or wrong everywhere, is nothing against a node", function()
     local host = minihost.new {}
-    local fit = host.require "fitness".needs { "smtp", tolerated = { "clock" } }
+    local healthy = host.require "health".needs { "smtp", tolerated = { "clock" } }
     local first = host.node("server01", { smtp = observed "ok", clock = observed "unknown" })
     local second = host.node("server02", { smtp = observed "ok", clock = observed "ok" })
-    equal((fit(first)), true)
+    equal((healthy(first)), true)
     first.clock = observed("failed", { detail = "7 s ahead" })
-    equal({ fit(first) }, { false, "clock failed 5 times: 7 s ahead" })
+    equal({ healthy(first) }, { false, "clock failed 5 times: 7 s ahead" })
     second.clock = observed "failed"
-    equal((fit(first)), true)
+    equal((healthy(first)), true)
 end)
 
 minihost.finish()

@@ -143,7 +143,7 @@ function minihost.new(options)
         to_base64 = minihost.to_base64,
         now = function() return host.time end,
         wall = function() return host.wall end,
-        group = { name = "mail", nodes = {}, witnesses = {}, resources = {}, requires = {}, fences = {}, moves = {} },
+        group = { name = "mail", nodes = {}, ping_hosts = {}, resources = {}, requires = {}, fences = {}, moves = {} },
     }
     for key, value in pairs(options.group or {}) do
         env.group[key] = value
@@ -191,8 +191,8 @@ function minihost.new(options)
     -- A node; its probes are ok unless `fields` says otherwise.
     function host.node(name, fields)
         local node = { name = name, address = "10.9.0.1", priority = #env.group.nodes + 1, transport = "ssh",
-            state = "Standby", state_for = 100, fit = true, fit_for = 100, fit_why = "", holds = false,
-            serving = false }
+            state = "Standby", state_for = 100, healthy = true, health_for = 100, health_why = "", owns_group = false,
+            running = false }
         for key, value in pairs(fields or {}) do
             node[key] = value
         end
@@ -204,8 +204,8 @@ function minihost.new(options)
             return key == "probes" and probes_of(node) or key == "failed_probes" and probes_of(node, "failed") or nil
         end })
         env.group.nodes[#env.group.nodes + 1] = node
-        if node.holds then
-            env.group.holder = node
+        if node.owns_group then
+            env.group.active_node = node
         end
         return node
     end

@@ -44,7 +44,7 @@ local function node_of(host, shipped, name, fields)
     for key, value in pairs(fields or {}) do
         node[key] = value
     end
-    host.group.holder = node.holds and node or host.group.holder
+    host.group.active_node = node.owns_group and node or host.group.active_node
     for probe in pairs(shipped.probes) do
         node[probe] = (fields or {})[probe] or observed "ok"
     end
@@ -74,7 +74,7 @@ end)
 test("postfix: cold standby starts the address before the services", function()
     local _, policy = postfix { standby = "cold" }
     equal(names(policy.resources), { "10.9.0.100", "dovecot", "postfix" })
-    equal({ policy.probes.smtp.on, policy.resources[3].kind }, { "holder", "unit" })
+    equal({ policy.probes.smtp.on, policy.resources[3].kind }, { "active", "unit" })
     _, policy = postfix { standby = "cold", postfix_config = "/etc/postfix-a" }
     says(table.concat(policy.resources[3].start.command, " "), "set -- '/etc/postfix-a'\npostfix -c \"$1\" start")
 end)
@@ -89,11 +89,11 @@ end)
 
 local function verdicts(param, first, second)
     local host, policy = postfix(param)
-    first.holds = true
+    first.owns_group = true
     local one, two = node_of(host, policy, "server01", first), node_of(host, policy, "server02", second)
     local function judge(node)
-        local fit, why = policy.health(node)
-        node.fit, node.fit_why, node.fit_for = fit, why, node.since or 0
+        local healthy, why = policy.health(node)
+        node.healthy, node.health_why, node.health_for = healthy, why, node.since or 0
     end
     judge(one)
     judge(two)
@@ -104,14 +104,14 @@ local refused = observed("failed", { run = 3, detail = "connection refused" })
 
 test("postfix: a dead mail service moves at once, and the reason says why", function()
     local one, two, moves, why = verdicts({}, { smtp = refused, imap = refused }, {})
-    equal({ one.fit, two.fit, moves }, { false, true, true })
-    says(why, "server01 unfit for 0 s: imap failed 3 times: connection refused; smtp failed 3 times")
+    equal({ one.healthy, two.healthy, moves }, { false, true, true })
+    says(why, "server01 unhealthy for 0 s: imap failed 3 times: connection refused; smtp failed 3 times")
 end)
 
 test("postfix: with fail_after it says how long of how long, and when to ask again", function()
     local _, _, moves, why, again = verdicts({ fail_after = 6 }, { smtp = refused, since = 4 }, {})
     equal({ moves, again }, { false, 2 })
-    says(why, "server01 unfit for 4 s of 6 s")
+    says(why, "server01 unhealthy for 4 s of 6 s")
 end)
 
 test("postfix: a share that failed everywhere moves nothing, whichever node noticed first", function()
@@ -121,21 +121,21 @@ test("postfix: a share that failed everywhere moves nothing, whichever node noti
     says(why, "share failed on server01: waiting for a new probe from server02")
     local one, two
     one, two, moves, why = verdicts({}, { share = failed }, { share = failed })
-    equal({ one.fit, two.fit, moves }, { false, false, false })
-    says(two.fit_why, "share failed on all nodes: there is no better place")
+    equal({ one.healthy, two.healthy, moves }, { false, false, false })
+    says(two.health_why, "share failed on all nodes: there is no better place")
     says(why, "there is no better place")
 end)
 
-test("postfix: a share that failed on the holder alone moves", function()
+test("postfix: a share that failed on the active node alone moves", function()
     local failed = observed("failed", { since_for = 12 })
     local _, _, moves = verdicts({}, { share = failed }, {})
     equal(moves, true)
 end)
 
-test("postfix: ssh down on the holder is no fault of its service; on the standby it is", function()
+test("postfix: ssh down on the active node is no fault of its service; on the standby it is", function()
     local one, two = verdicts({}, { ssh = refused }, { ssh = refused })
-    equal({ one.fit, two.fit }, { true, false })
-    says(two.fit_why, "ssh failed 3 times: connection refused")
+    equal({ one.healthy, two.healthy }, { true, false })
+    says(two.health_why, "ssh failed 3 times: connection refused")
 end)
 
 test("postfix: a controller that is cut off moves nothing", function()
@@ -146,17 +146,17 @@ test("postfix: a controller that is cut off moves nothing", function()
     says(why, "the controller may be the one that is cut off: no answer from gateway 10.9.0.254")
 end)
 
-test("postfix: the holder is restarted in place when ssh is there, by what its probes say", function()
+test("postfix: the active node is restarted in place when ssh is there, by what its probes say", function()
     local host, policy = postfix()
-    local holder, other = policy.remediation[3], policy.remediation[4]
+    local active_node, other = policy.remediation[3], policy.remediation[4]
     node_of(host, policy, "server02")
-    local node = node_of(host, policy, "server01", { holds = true, smtp = refused })
-    equal({ holder.when(node) }, { true, "smtp failed: connection refused" })
+    local node = node_of(host, policy, "server01", { owns_group = true, smtp = refused })
+    equal({ active_node.when(node) }, { true, "smtp failed: connection refused" })
     equal((other.when(node)), false)
     node.ssh = observed("ok", { last = "failed" })
-    says(select(2, holder.when(node)), "smtp failed, but server01 can't be reached (ssh)")
-    node.ssh, node.holds = observed "ok", false
-    equal({ (holder.when(node)), (other.when(node)) }, { false, true })
+    says(select(2, active_node.when(node)), "smtp failed, but server01 can't be reached (ssh)")
+    node.ssh, node.owns_group = observed "ok", false
+    equal({ (active_node.when(node)), (other.when(node)) }, { false, true })
     node.smtp = observed("failed", { last = "ok", detail = "220 ready" }) -- it has just booted
     equal((other.when(node)), false)
 end)
@@ -167,7 +167,7 @@ test("postfix: a restart is a stop and a start of the failed service, and report
             or { out = request.asks ~= "journal" and "1 stopped: inactive" or "" }
     end)
     node_of(host, policy, "server02")
-    local node = node_of(host, policy, "server01", { holds = true, smtp = refused })
+    local node = node_of(host, policy, "server01", { owns_group = true, smtp = refused })
     equal({ policy.remediation[3].run.run(node) }, { false, "start postfix: Unit is masked." })
     local stop = host.requests[1]
     equal({ stop.effect, stop.command[1], stop.command[#stop.command] },
@@ -176,7 +176,7 @@ end)
 
 test("postfix: a probe that has never passed on any node only warns", function()
     local host, policy, list = postfix()
-    node_of(host, policy, "server01", { holds = true, imap = refused })
+    node_of(host, policy, "server01", { owns_group = true, imap = refused })
     local standby = node_of(host, policy, "server02", { imap = refused })
     equal((policy.health(standby)), false)
     list.has_passed = function(_, name) return name ~= "imap" end
@@ -185,7 +185,7 @@ end)
 
 test("postfix: a heartbeat wants a fence, and somebody else to ask", function()
     local _, policy = postfix { fence = "hook" }
-    equal({ policy.probes.alive.kind, policy.probes.alive.every, policy.probes.alive.on }, { "ping", 0.1, "holder" })
+    equal({ policy.probes.alive.kind, policy.probes.alive.every, policy.probes.alive.on }, { "ping", 0.1, "active" })
     _, policy = postfix {}
     equal(policy.probes.alive, nil)
     _, policy = postfix { fence = "hook", heartbeat = 0 }
@@ -194,7 +194,7 @@ end)
 
 test("floating address: when another node gives it up, the active node announces it again", function()
     local host, policy = postfix({}, function(request) return { code = request.op == "present" and 1 or 0 } end)
-    node_of(host, policy, "server01", { holds = true, serving = true })
+    node_of(host, policy, "server01", { owns_group = true, running = true })
     host.require "resource".stop(policy.resources[1], node_of(host, policy, "server02"), 10)
     local first, last = host.requests[1], host.requests[#host.requests]
     equal({ first.op, first.interface, first.address }, { "delete", "wan", "10.9.0.100/24" })
@@ -204,12 +204,12 @@ end)
 -- ---- default ------------------------------------------------------------------------------
 
 -- Else a dead server would stand there as Active for ever: what can't be asked is unknown.
-test("default: without a port, a holder that ssh can't reach is given up", function()
-    local gone = { holds = true, ssh = observed("failed", { run = 3, detail = "no answer" }),
+test("default: without a port, an active node that ssh can't reach is given up", function()
+    local gone = { owns_group = true, ssh = observed("failed", { run = 3, detail = "no answer" }),
         service = observed("unknown", { run = 3, detail = "ssh: no answer" }) }
     local host, policy = unit({ name = "x.service" })
-    local fit, why = policy.health(node_of(host, policy, "server01", gone))
-    equal(fit, false)
+    local healthy, why = policy.health(node_of(host, policy, "server01", gone))
+    equal(healthy, false)
     says(why, "ssh failed 3 times: no answer")
     host, policy = unit({ name = "x.service", port = "5432" })
     gone.service = nil

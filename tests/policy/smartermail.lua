@@ -113,7 +113,7 @@ local function api_with(answers, more)
             end
             return type(answer) == "table" and answer or { out = answer }
         end }
-    return host, host.require "smartermail".api_probes(set), host.node("server01", { holds = true }), logs
+    return host, host.require "smartermail".api_probes(set), host.node("server01", { owns_group = true }), logs
 end
 
 test("api: none without address, user and secret", function()
@@ -182,21 +182,21 @@ end)
 test("api: a spool grows when it was shorter all the time before", function()
     local answers = {}
     local host, probes, node, logs = api_with(answers)
-    local function look(default, waiting)
+    local function status(default, waiting)
         answers["spool-message-counts"] = ('{"counts":{"default":%d,"waiting":%d},"success":true}'):format(default,
             waiting)
         local so, why, value = probes.spool.run(node)
         host.time = host.time + 60.125
         return so, why, value
     end
-    equal({ look(10, 0) }, { true, "10 messages in the spool", 10 })
-    equal({ (look(500, 100)) }, { true }) -- so many at once, but not for long enough
-    local so, why = look(60, 60)
+    equal({ status(10, 0) }, { true, "10 messages in the spool", 10 })
+    equal({ (status(500, 100)) }, { true }) -- so many at once, but not for long enough
+    local so, why = status(60, 60)
     equal({ so, why }, { false, "120 messages in the spool, 110 more than 120 s ago" })
     equal(logs, { "alert: the spool grows on server01: 120 messages in the spool, 110 more than 120 s ago" })
-    so = look(900, 0)
+    so = status(900, 0)
     equal({ so, #logs }, { true, 1 }) -- the first of these 120 s was higher than what came after it
-    equal({ look(900, 0) }, { false, "900 messages in the spool, 780 more than 120 s ago", 900 })
+    equal({ status(900, 0) }, { false, "900 messages in the spool, 780 more than 120 s ago", 900 })
     equal(#logs, 2)
     answers["spool-message-counts"] = '{"counts":{"a":1e999,"b":2.7}}'
     equal({ probes.spool.run(node) }, { true, "2 messages in the spool", 2 })
@@ -205,7 +205,7 @@ test("api: a spool grows when it was shorter all the time before", function()
     equal({ probes.spool.run(node) }, { true, "38 messages in the spool", 38 })
 end)
 
-test("api: another holder begins to count anew", function()
+test("api: another active node begins to count anew", function()
     local answers = { ["spool-message-counts"] = '{"counts":{"default":1}}' }
     local host, probes, node = api_with(answers)
     probes.spool.run(node)

@@ -4,7 +4,7 @@ return scenario "the daemon is restarted between two alarms" {
     at(60,  alert.down { name = "MailDown" }),
     at(400, kill_daemon { restart = 5 }),
     at(450, alert.down { name = "MailDown" }),
-    expect.said { "MailDown: moves", "MailDown: nothing: it" },
+    expect.logged { "MailDown: moves", "MailDown: nothing: it" },
     expect.active("server02", { from = 130, to = 399 }),
     expect.moves { exactly = 1 },
     ends(520),

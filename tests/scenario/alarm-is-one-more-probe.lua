@@ -4,7 +4,7 @@ return scenario "an alarm is one more probe" {
     set { alerts = "observe", failback_after = 60 },
     at(60,  alert.down "server01"),
     at(300, alert.clear "server01"),
-    expect.said { "server01 monitoring unknown → fail: down, says monitoring" },
+    expect.logged { "server01 monitoring unknown → fail: down, says monitoring" },
     expect.active("server02", { from = 120, to = 355 }),
     expect.active("server01", { by = 420 }),
     expect.moves { exactly = 2 },

@@ -2,8 +2,8 @@
 return scenario "an alarm that the policy takes no notice of" {
     at(60, alert.down("server01", { name = "MailDown", text = "port 25 does not answer" })),
     at(90, alert.clear("server01", { name = "MailDown" })),
-    expect.said { "server01 is down, MailDown: noted", "server01: all clear, MailDown: noted" },
+    expect.logged { "server01 is down, MailDown: noted", "server01: all clear, MailDown: noted" },
     expect.never "a move",
-    expect.never "a hold",
+    expect.never "a block",
     ends(120),
 }

@@ -9,7 +9,7 @@ return scenario "an alarm moves the service, the all-clear moves it back" {
     at(200, alert.clear("server01", { name = "DiskFull" })),
     at(210, alert.clear("server01", { name = "MailDown" })),
     at(230, alert.clear("server01", { name = "MailDown" })),
-    expect.said { "MailDown: moves: a failover from server01 to server02 begins",
+    expect.logged { "MailDown: moves: a failover from server01 to server02 begins",
         "MailDown: nothing:", "DiskFull: nothing: another alarm of server01 is still open: MailDown",
         "MailDown: moves: a failback from server02 to server01 begins" },
     expect.active("server02", { from = 110, to = 209 }),

@@ -4,7 +4,7 @@ return scenario "an alarm does not lift a pause" {
     at(50,  pause { reason = "kernel update" }),
     at(60,  alert.down "server01"),
     at(120, resume()),
-    expect.said { "server01 is down: refused: the group is paused" },
+    expect.logged { "server01 is down: refused: the group is paused" },
     expect.never "a move",
     ends(240),
 }

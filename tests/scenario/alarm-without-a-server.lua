@@ -6,7 +6,7 @@ return scenario "an alarm that names no server" {
     at(75,  alert.down { name = "MailDown" }),
     at(100, alert.down { name = "WebDown" }),
     at(500, alert.down { name = "MailDown" }),
-    expect.said { "MailDown: moves", "MailDown: nothing: ", "WebDown: nothing: ", "MailDown: nothing: " },
+    expect.logged { "MailDown: moves", "MailDown: nothing: ", "WebDown: nothing: ", "MailDown: nothing: " },
     expect.active("server02", { from = 130, to = 590 }),
     expect.moves { exactly = 1 },
     ends(600),

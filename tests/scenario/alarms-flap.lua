@@ -9,7 +9,7 @@ return scenario "the monitoring system can't make up its mind" {
     at(365, alert.clear "server01"),
     at(420, alert.down "server01"),
     at(480, alert.clear "server01"),
-    expect.said { "after 4 unplanned moves within a day the service stays on server02" },
+    expect.logged { "after 4 unplanned moves within a day the service stays on server02" },
     expect.active("server02", { from = 430, to = 640 }),
     expect.active("server01", { at = 720 }),
     expect.moves { exactly = 8 },

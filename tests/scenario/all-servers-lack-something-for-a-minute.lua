@@ -4,6 +4,6 @@ return scenario "what all servers need is away for a minute" {
     at(600, crash_service "server01", refuse_start "server01", refuse_start "server02"),
     at(660, obey "server01", obey "server02"),
     expect.outage { at_most = 180 },
-    expect.never "a hold",
+    expect.never "a block",
     ends(4500),
 }

@@ -7,6 +7,6 @@ return scenario "the controller's clock jumps" {
     expect.standby("server02", { from = 30, to = 700 }),
     expect.outage { at_most = 0 },
     expect.never "a move",
-    expect.never "a hold",
+    expect.never "a block",
     ends(700),
 }

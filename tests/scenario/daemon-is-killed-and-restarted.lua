@@ -1,5 +1,5 @@
 -- kill -9 of the daemon while all is well. The service goes on; the restarted daemon finds its
--- holder by the record and touches nothing.
+-- active node by the record and touches nothing.
 return scenario "the daemon is killed and restarted" {
     at(60,  kill_daemon { restart = 5 }),
     at(120, kill_daemon { restart = 60, records = "lost" }),

@@ -7,6 +7,6 @@ return scenario "the daemon is killed before the grant" {
     expect.outage { from = 130, to = 240, at_most = 0 },
     expect.outage { at_most = 60 },
     expect.moves { at_most = 1 },
-    expect.hold("none", { from = 130, to = 240 }),
+    expect.blocked("none", { from = 130, to = 240 }),
     ends(240),
 }

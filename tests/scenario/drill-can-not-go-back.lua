@@ -6,6 +6,6 @@ return scenario "a drill whose way back is not clear" {
     expect.active("server02", { from = 75 }),
     expect.outage { at_most = 5 },
     expect.moves { exactly = 1 },
-    expect.never "a hold",
+    expect.never "a block",
     ends(400),
 }

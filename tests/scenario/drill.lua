@@ -7,6 +7,6 @@ return scenario "a drill" {
     expect.outage { at_most = 5 },
     expect.moves { exactly = 2 },
     expect.never "a failover",
-    expect.never "a hold",
+    expect.never "a block",
     ends(120),
 }

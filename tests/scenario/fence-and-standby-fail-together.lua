@@ -6,7 +6,7 @@ return scenario "the fence and the standby fail together" {
     at(120, hang "server01"),
     at(300, recover "server02", fence_works()),
     at(360, resume { reason = "the fuse is replaced" }),
-    expect.holder("server01", { from = 20, to = 299 }),
+    expect.owner("server01", { from = 20, to = 299 }),
     expect.outage { from = 450, to = 500, at_most = 0 },
     ends(500),
 }

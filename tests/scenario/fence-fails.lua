@@ -6,7 +6,7 @@ return scenario "the fence fails" {
     at(60,  crash "server01"),
     at(300, fence_works()),
     at(300, resume { reason = "the power switch is repaired" }),
-    expect.hold("unconfirmed", { from = 120, to = 299 }),
+    expect.blocked("unconfirmed", { from = 120, to = 299 }),
     expect.serves("nobody", { from = 120, to = 299 }),
     expect.active("server02", { by = 390 }),
     expect.serves "server02",

@@ -6,7 +6,7 @@ return scenario "the disk of the journal fills during a move" {
     at(step("grant", { on = "server02" }), fill_disk()),
     at(150, free_disk()),
     expect.outage { from = 200, to = 300, at_most = 0 },
-    expect.hold("none", { from = 200, to = 300 }),
+    expect.blocked("none", { from = 200, to = 300 }),
     expect.moves { at_most = 1 },
     ends(300),
 }

@@ -5,7 +5,7 @@ return scenario "the disk of the journal is full at the start" {
     at(0,   fill_disk()),
     at(30,  kill_daemon { restart = 5 }),
     at(32,  free_disk()),
-    expect.hold("none", { from = 60, to = 120 }),
+    expect.blocked("none", { from = 60, to = 120 }),
     expect.serves "server01",
     expect.moves { exactly = 0 },
     ends(120),

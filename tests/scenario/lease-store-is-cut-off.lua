@@ -2,10 +2,10 @@
 -- that is down is no reason to move.
 return scenario "the lease store is cut off" {
     at(60,  cut("controller", "store")),
-    at(300, mend("controller", "store")),
+    at(300, restore_link("controller", "store")),
     expect.active("server01", { from = 20, to = 360 }),
     expect.outage { at_most = 0 },
     expect.never "a move",
-    expect.never "a hold",
+    expect.never "a block",
     ends(360),
 }

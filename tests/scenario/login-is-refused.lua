@@ -1,4 +1,4 @@
--- A key was removed from the holder: Baton can't log in any more. Clients are served all the same, and nothing
+-- A key was removed from the active node: Baton can't log in any more. Clients are served all the same, and nothing
 -- is moved or fenced.
 return scenario "the login is refused" {
     set { fence = "hook", failback = false },

@@ -3,7 +3,7 @@
 return scenario "a lossy line" {
     set { every = 5, timeout = 4, fence = "hook" },
     at(60, lossy("controller", "server01", 0.05)),
-    at(3660, mend("controller", "server01")),
+    at(3660, restore_link("controller", "server01")),
     expect.active("server01", { from = 30, to = 3700 }),
     expect.outage { at_most = 0 },
     expect.never "a move",

@@ -4,7 +4,7 @@ return scenario "an operator orders a failover during a failover" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),
     at(step("status", { on = "server01" }), failover { to = "server02", reason = "it is down!" }),
-    expect.said("is under way", { from = 60, to = 70 }),
+    expect.logged("is under way", { from = 60, to = 70 }),
     expect.serves("server02", { from = 80, to = 200 }),
     expect.moves { exactly = 1 },
     ends(200),

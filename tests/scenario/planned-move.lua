@@ -10,6 +10,6 @@ return scenario "a planned move, there and back" {
     expect.active("server01", { by = 315 }),
     expect.moves { exactly = 2 },
     expect.never "a failover",
-    expect.never "a hold",
+    expect.never "a block",
     ends(360),
 }

@@ -11,6 +11,6 @@ return scenario "the primary dies at lunch" {
     expect.serves "server01",
     expect.outage { at_most = 13 },
     expect.moves { exactly = 2 },
-    expect.hold("none", { from = 10, to = 420 }),
+    expect.blocked("none", { from = 10, to = 420 }),
     ends(480),
 }

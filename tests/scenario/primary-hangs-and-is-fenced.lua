@@ -5,7 +5,7 @@ return scenario "the primary hangs and is fenced" {
     at(60,  hang "server01"),
     at(300, recover "server01"),
     expect.serves("server02", { from = 100, to = 400 }),
-    expect.said("hook fence", { by = 100 }),
+    expect.logged("hook fence", { by = 100 }),
     expect.standby("server01", { by = 340 }),
     expect.outage { at_most = 40 },
     expect.moves { exactly = 1 },

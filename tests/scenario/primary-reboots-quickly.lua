@@ -7,6 +7,6 @@ return scenario "the primary reboots quickly" {
     expect.outage { at_most = 45 },
     expect.outage { from = 110, to = 200, at_most = 0 },
     expect.moves { at_most = 1 },
-    expect.hold("none", { at = 110 }),
+    expect.blocked("none", { at = 110 }),
     ends(200),
 }

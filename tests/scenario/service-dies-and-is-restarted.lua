@@ -6,6 +6,6 @@ return scenario "the service dies and is restarted in place" {
     expect.serves("server01", { from = 90, to = 200 }),
     expect.outage { at_most = 20 },
     expect.never "a move",
-    expect.never "a hold",
+    expect.never "a block",
     ends(200),
 }

@@ -7,6 +7,6 @@ return scenario "the service dies and moves" {
     expect.outage { at_most = 15 },
     expect.moves { exactly = 1 },
     expect.never "a fence",
-    expect.never "a hold",
+    expect.never "a block",
     ends(200),
 }

@@ -12,6 +12,6 @@ return scenario "the service flaps" {
     expect.active("server01", { at = 990 }),
     expect.active("server02", { from = 1030, to = 1230 }),
     expect.active("server01", { at = 1400 }),
-    expect.never "a hold",
+    expect.never "a block",
     ends(1400),
 }

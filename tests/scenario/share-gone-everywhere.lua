@@ -4,10 +4,10 @@ return scenario "the share is gone everywhere" {
     set { share_every = 5 },
     at(60,  lose_share()),
     at(400, restore_share()),
-    expect.holder("server01", { from = 20, to = 500 }),
+    expect.owner("server01", { from = 20, to = 500 }),
     expect.active("server01", { by = 440 }),
     expect.outage { at_most = 0 },
     expect.never "a move",
-    expect.never "a hold",
+    expect.never "a block",
     ends(500),
 }

@@ -7,6 +7,6 @@ return scenario "the share is gone on the primary" {
     expect.outage { at_most = 5 },
     expect.active("server01", { by = 400 }),
     expect.moves { exactly = 2 },
-    expect.never "a hold",
+    expect.never "a block",
     ends(440),
 }

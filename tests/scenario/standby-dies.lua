@@ -10,6 +10,6 @@ return scenario "the standby dies" {
     expect.outage { at_most = 0 },
     expect.never "a move",
     expect.never "a fence",
-    expect.never "a hold",
+    expect.never "a block",
     ends(500),
 }

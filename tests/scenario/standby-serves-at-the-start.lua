@@ -2,7 +2,7 @@
 -- touched by nobody; it moves to the preferred server only after the quiet time.
 return scenario "the standby serves at the start" {
     set { failback_after = 300 },
-    serving { "server02" },
+    running { "server02" },
     expect.active("server02", { from = 20, to = 290 }),
     expect.standby("server01", { from = 30, to = 290 }),
     expect.outage { from = 0, to = 290, at_most = 0 },

@@ -3,10 +3,10 @@
 return scenario "a very lossy line" {
     set { fence = "none", failback = false },
     at(60,  lossy("controller", "server01", 0.35)),
-    at(660, mend("controller", "server01")),
+    at(660, restore_link("controller", "server01")),
     at(900, resume()),
     expect.moves { at_most = 3 },
     expect.outage { from = 960, to = 1100, at_most = 0 },
-    expect.hold("none", { at = 1100 }),
+    expect.blocked("none", { at = 1100 }),
     ends(1100),
 }

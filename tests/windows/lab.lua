@@ -85,7 +85,7 @@ function lab.note(host, format, ...)
 end
 
 --- The host whose service clients reach; "" if there is none.
-function lab.serving()
+function lab.running()
     for _, host in ipairs(lab.list) do
         local service = host.services.MailService
         if (host.nlb.state == "Started" or next(host.addresses)) and not host.faults.down and service

@@ -4,7 +4,7 @@
 const char commands_program[] = "baton";
 const struct command commands[] = {
     {"status", "[GROUP]", 0, 1, command_status,
-     "show each group's holder, nodes and moves, and why it stays", NULL,
+     "show each group's active node, nodes and moves, and why it stays", NULL,
      "  baton status\n"
      "  baton status mail --watch\n"
      "  baton status --json | jq -r '.groups[] | [.name, .active_node] | @tsv'\n"},

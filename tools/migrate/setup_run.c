@@ -127,11 +127,11 @@ static enum next done_before(
 static bool seen(struct setup *setup, struct setup_unit *unit, bool answered, struct setup_end *end)
 {
     *end = (struct setup_end){0};
-    if (!unit->step->has_look || (answered && unit->step->question)) {
+    if (!unit->step->has_status || (answered && unit->step->question)) {
         end->detail = strdup("confirmed by you");
         return true;
     }
-    setup_task(setup, unit, POLICY_STEP_LOOK, end);
+    setup_task(setup, unit, POLICY_STEP_STATUS, end);
     return end->outcome == GROUP_OK;
 }
 
@@ -206,14 +206,14 @@ static enum next human(struct setup *setup, struct setup_unit *unit, enum record
     enum next next = STOP_HERE;
     bool waited = before == RECORD_WAITS && !setup_can_ask(setup);
 
-    if ((unit->step->has_look || waited) && seen(setup, unit, waited, &end)) {
+    if ((unit->step->has_status || waited) && seen(setup, unit, waited, &end)) {
         next = done_by_person(setup, unit, before, &end);
     } else if (setup->stopped || !setup_run_put(setup, unit, RECORD_WAITS, NULL, "")) {
         next = STOP_HERE;
     } else if (setup_can_ask(setup)) {
-        next = ask_person(setup, unit, unit->step->has_look ? end.detail : NULL);
+        next = ask_person(setup, unit, unit->step->has_status ? end.detail : NULL);
     } else {
-        tell_person(setup, unit, unit->step->has_look ? end.detail : NULL);
+        tell_person(setup, unit, unit->step->has_status ? end.detail : NULL);
     }
     setup_end_fini(&end);
     return next;
@@ -278,14 +278,14 @@ static enum next automatic(struct setup *setup, struct setup_unit *unit, enum re
     enum next next = GO_ON;
 
     setup_output_begin(setup, unit);
-    if (!unit->step->has_look) {
+    if (!unit->step->has_status) {
         return act(setup, unit, NULL);
     }
     if (!setup_remember(setup, unit, &error)) {
         setup_output_end(setup, unit, "failed", error.text, NULL);
         return STOP_HERE;
     }
-    setup_task(setup, unit, POLICY_STEP_LOOK, &end);
+    setup_task(setup, unit, POLICY_STEP_STATUS, &end);
     if (end.stopped) {
         setup_output_end(setup, unit, "stopped", "before it began", NULL);
         next = STOP_HERE;
@@ -345,7 +345,7 @@ static bool is_settled(
 {
     return state == RECORD_SKIPPED ||
            (is_over(state) &&
-            (!unit->step->has_look || unit->step->question || is_overtaken(setup, unit)));
+            (!unit->step->has_status || unit->step->question || is_overtaken(setup, unit)));
 }
 
 static bool has_ended(const struct setup *setup, const char *step)
@@ -371,7 +371,7 @@ static void take_back_passing(struct setup *setup)
         struct setup_unit *unit = &setup->unit[i];
         enum record_state state = state_before(setup, unit);
 
-        if (unit->step->holds_until != NULL && !has_ended(setup, unit->step->holds_until) &&
+        if (unit->step->undo_until != NULL && !has_ended(setup, unit->step->undo_until) &&
             (state == RECORD_DONE || state == RECORD_RUNNING || state == RECORD_FAILED)) {
             setup_take_back(setup, unit);
         }
@@ -469,8 +469,8 @@ static bool plan(struct setup *setup, struct setup_unit *unit, enum record_state
     struct setup_end end = {0};
     bool ok = true;
 
-    if (unit->step->has_look && !is_outdated(setup, unit)) {
-        setup_task(setup, unit, POLICY_STEP_LOOK, &end);
+    if (unit->step->has_status && !is_outdated(setup, unit)) {
+        setup_task(setup, unit, POLICY_STEP_STATUS, &end);
         if (end.outcome == GROUP_OK && is_over(before)) {
             done_before(setup, unit, before);
             goto out;

@@ -23,11 +23,11 @@ static struct setup_unit *find_unit(const struct setup *setup, const char *step,
 /* It was to be so only until a later step, and that one has been made. */
 static bool has_passed(const struct setup *setup, const struct setup_unit *unit)
 {
-    for (int i = 0; unit->step->holds_until != NULL && i < setup->n_units; i++) {
+    for (int i = 0; unit->step->undo_until != NULL && i < setup->n_units; i++) {
         const struct setup_unit *later = &setup->unit[i];
         enum record_state state = record_state(setup->record, later->step->name, later->on);
 
-        if (strcmp(later->step->name, unit->step->holds_until) == 0) {
+        if (strcmp(later->step->name, unit->step->undo_until) == 0) {
             return state != RECORD_NONE && state != RECORD_FAILED;
         }
     }
@@ -174,7 +174,7 @@ static void serve_on(struct setup *setup)
     struct setup_end end;
 
     for (int i = 0; i < setup->n_units; i++) {
-        const char *until = setup->unit[i].step->holds_until;
+        const char *until = setup->unit[i].step->undo_until;
 
         for (int j = 0; until != NULL && j < setup->n_units; j++) {
             starts = strcmp(setup->unit[j].step->name, until) == 0 ? &setup->unit[j] : starts;

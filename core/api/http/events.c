@@ -131,7 +131,7 @@ static json_t *state_json(const struct controller *controller)
             nodes, json_pack(
                        "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
                        site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
-                       group_answer_name(node->fit), "status", node_view_status(node->serving),
+                       group_answer_name(node->healthy), "status", node_view_status(node->running),
                        "maintenance",
                        node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null()));
     }
@@ -140,7 +140,8 @@ static json_t *state_json(const struct controller *controller)
         group->phase == GROUP_SETTLING ? "settling" : "running", "active_node",
         node_or_null(group, group->owner), "epoch", (json_int_t)group->epoch, "paused",
         group->paused, "blocked",
-        group->hold == GROUP_HOLD_NONE ? json_null() : json_string(group_hold_name(group->hold)),
+        group->blocked == GROUP_BLOCKED_NONE ? json_null()
+                                             : json_string(group_blocked_name(group->blocked)),
         "shadow", group->shadow, "moving", moving_json(group), "unready",
         checks != NULL ? readiness_sum(checks).fail : 0, "nodes", nodes);
     json_object_set_new(

@@ -111,12 +111,14 @@ static void shadow(struct place *place)
     one(place, place->group->shadow);
 }
 
-static void hold(struct place *place)
+static void blocked(struct place *place)
 {
     int i;
 
-    for (i = GROUP_HOLD_NONE + 1; i < GROUP_HOLDS; i++) {
-        with(place, "reason", group_hold_name((enum group_hold)i), (int)place->group->hold == i);
+    for (i = GROUP_BLOCKED_NONE + 1; i < GROUP_BLOCKED_REASONS; i++) {
+        with(
+            place, "reason", group_blocked_name((enum group_blocked)i),
+            (int)place->group->blocked == i);
     }
 }
 
@@ -311,14 +313,14 @@ static const enum group_answer answers[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
 static void healthy(struct place *place)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
-        with(place, "healthy", group_answer_name(answers[i]), place->shown->fit == answers[i]);
+        with(place, "healthy", group_answer_name(answers[i]), place->shown->healthy == answers[i]);
     }
 }
 
 static void node_status(struct place *place)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
-        with(place, "status", node_view_status(answers[i]), place->shown->serving == answers[i]);
+        with(place, "status", node_view_status(answers[i]), place->shown->running == answers[i]);
     }
 }
 
@@ -480,7 +482,7 @@ static const struct metric {
     {"baton_group_epoch", GROUP, "gauge", epoch,
      "Number of the last grant of the baton; it only rises."},
     {"baton_group_paused", GROUP, "gauge", paused, "1 while an operator has paused the group."},
-    {"baton_group_blocked", GROUP, "gauge", hold,
+    {"baton_group_blocked", GROUP, "gauge", blocked,
      "1 for the reason why the group is blocked: it makes no move until somebody decides. All 0: "
      "it is not blocked."},
     {"baton_group_waiting_seconds", GROUP, "gauge", waiting,

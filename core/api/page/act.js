@@ -14,11 +14,11 @@ const titles = {
     maintenance: "Begin maintenance", "maintenance-end": "End maintenance", "maintenance-until": "Set the end",
 };
 
-const holder_of = group => group.nodes.find(node => node.owns_group);
+const owner_of = group => group.nodes.find(node => node.owns_group);
 
 function targets({ what, group }) {
-    const holder = holder_of(group);
-    const others = group.nodes.filter(node => node !== holder && can_take(node) && (what !== "failback" || node.priority < holder.priority));
+    const owner = owner_of(group);
+    const others = group.nodes.filter(node => node !== owner && can_take(node) && (what !== "failback" || node.priority < owner.priority));
     return others.sort((a, b) => (b.healthy === "yes") - (a.healthy === "yes") || a.priority - b.priority);
 }
 
@@ -26,7 +26,7 @@ function targets({ what, group }) {
 function cut_off(group, rows) {
     const last = group.drill?.last;
     if (last?.ok && last.there_ms !== null) return ` for about ${took(Math.max(last.there_ms, last.back_ms ?? 0))} (last drill).`;
-    const end = rows?.find(row => row.kind === "plan-end" && row.outcome === "ok" && row.plan_kind !== "remedy");
+    const end = rows?.find(row => row.kind === "plan-end" && row.outcome === "ok" && row.plan_kind !== "remediation");
     const begin = end && rows.find(row => row.kind === "plan-begin" && row.plan === end.plan);
     return begin ? ` meanwhile. The last move took ${took(end.wall_ms - begin.wall_ms)}.` : " meanwhile.";
 }
@@ -35,24 +35,24 @@ const until_field = required => el("label", null, el("span", null, required ? "E
     el("input", { type: "datetime-local", name: "until", required }));
 
 function consequence({ what, group, node, to }, rows) {
-    const holder = holder_of(group), name = group.name;
+    const owner = owner_of(group), name = group.name;
     const target = group.nodes.find(one => one.name === to);
     switch (what) {
     case "failover":
     case "failback": return [
-        el("p", null, holder ? `${name} stops on ${holder.name} and starts on ${to}. Clients are cut off${cut_off(group, rows)}`
+        el("p", null, owner ? `${name} stops on ${owner.name} and starts on ${to}. Clients are cut off${cut_off(group, rows)}`
             : `${name} starts on ${to}.`),
         target.healthy !== "yes" && el("p.bad", null, icon("warn"), ` ${to} is unhealthy: ${target.health_why}. It may not serve there.`)];
     case "drill": return [
-        el("p", null, `${name} moves from ${holder.name} to ${to}, and back again. Both times clients are cut off${cut_off(group, rows)}`),
+        el("p", null, `${name} moves from ${owner.name} to ${to}, and back again. Both times clients are cut off${cut_off(group, rows)}`),
         el("label", null, el("span", null, "When (empty: now)"), el("input", { type: "datetime-local", name: "at" }))];
     case "maintenance": return [
-        holder?.name === node && el("p", null, `${name} moves away from ${node} first. Clients are cut off${cut_off(group, rows)}`),
+        owner?.name === node && el("p", null, `${name} moves away from ${node} first. Clients are cut off${cut_off(group, rows)}`),
         el("p", null, `During the maintenance ${node} does not take over, and Baton starts and repairs nothing there.`), until_field(false)];
     case "maintenance-until": return [el("p", null, `From that time on ${node} may get ${name} again.`), until_field(true)];
     case "maintenance-end": return el("p", null, `${node} may get ${name} again as soon as it is healthy, also by a failback.`);
     case "cancel": return el("p", null, "The planned drill will not run.");
-    case "pause": return el("p", null, `Baton goes on watching ${name}, but does not move it. If ${holder?.name ?? "its server"} fails meanwhile, ${
+    case "pause": return el("p", null, `Baton goes on watching ${name}, but does not move it. If ${owner?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
     case "confirm-stopped": return [
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
@@ -80,7 +80,7 @@ export async function send_order(form) {
     const asked = ask; // it may be closed before there is an answer
     const at = form.get("at"), reason = form.get("reason"), { what, group, node, to, epoch } = asked, target = group.nodes.find(one => one.name === to);
     const until = form.get("until"), maintains = what.startsWith("maintenance");
-    const moves = what === "maintenance" && holder_of(group)?.name === node;
+    const moves = what === "maintenance" && owner_of(group)?.name === node;
     Object.assign(asked, { busy: true, error: null });
     try {
         await order(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {

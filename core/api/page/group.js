@@ -15,24 +15,24 @@ export const can_take = node => !node.maintenance && node.answers && node.alive 
 
 // Which orders make sense now; for the others, why not. The server has the last word.
 export function orders(group) {
-    const holder = group.nodes.find(node => node.name === group.active_node);
-    const others = group.nodes.filter(node => node !== holder);
+    const owner = group.nodes.find(node => node.name === group.active_node);
+    const others = group.nodes.filter(node => node !== owner);
     const unseen = group.blocked?.name === "unconfirmed" && group.nodes.find(node => node.name === group.blocked.node && node.status === "unknown");
     const busy = group.move ? "a move is under way" : group.shadow ? "this Baton only watches"
         : group.paused ? "it is paused" : group.phase === "settling" && !group.blocked ? "Baton has just started"
         : unseen ? `${unseen.name} may still serve` : group.peers?.stale_ms ? "etcd is unreachable"
         : group.blocked && !["unconfirmed", "ask"].includes(group.blocked.name) ? "Baton waits for your decision" : null;
-    const better = holder ? others.filter(node => node.priority < holder.priority).sort((a, b) => a.priority - b.priority) : [];
+    const better = owner ? others.filter(node => node.priority < owner.priority).sort((a, b) => a.priority - b.priority) : [];
     return {
-        failover: { noun: "failover", label: holder ? "Fail over…" : "Start…", no: busy ?? (!others.length ? "there is no other server"
+        failover: { noun: "failover", label: owner ? "Fail over…" : "Start…", no: busy ?? (!others.length ? "there is no other server"
             : others.every(node => node.maintenance) ? "every other server is in maintenance"
             : others.some(can_take) ? null : "no other server can be reached") },
         failback: {
             noun: "failback", label: "Fail back…",
-            no: busy ?? (!holder ? "there is no active node" : !better.length ? `${holder.name} is the preferred server`
+            no: busy ?? (!owner ? "there is no active node" : !better.length ? `${owner.name} is the preferred server`
                 : better.some(node => node.healthy === "yes") ? null : `${better[0].name} is unhealthy`),
         },
-        drill: { noun: "drill", label: "Drill…", no: busy ?? (holder?.state !== "Active" ? "it does not run well"
+        drill: { noun: "drill", label: "Drill…", no: busy ?? (owner?.state !== "Active" ? "it does not run well"
             : others.some(node => node.healthy === "yes") ? null : "no other server is healthy") },
         pause: group.paused ? null : { noun: "pause", label: "Pause…", no: group.shadow ? "this Baton only watches"
             : group.blocked?.name === "frozen" ? "Baton waits for your decision" : null },
@@ -76,7 +76,7 @@ function in_maintenance(group, node, me, lost) {
 // Among peers a server's own Baton keeps its maintenance, so that one must run.
 const may_maintain = (group, node, me) => me.role === "operator" && !group.shadow && node.alive !== false;
 
-// The holder can only be taken out if the service can move away.
+// The owner can only be taken out if the service can move away.
 const may_take_out = (group, node, me) => may_maintain(group, node, me) && !node.maintenance && !group.move
     && (!node.owns_group || (!orders(group).failover.no && group.nodes.some(other => other !== node && other.healthy === "yes")));
 
@@ -196,14 +196,14 @@ const lately = (group, rows) => rows && section("Lately", "lately", rows_list(ro
     el("p", null, el("a", { href: `#/history?group=${encodeURIComponent(group.name)}` }, "Search and export the history")));
 
 export function group_page({ group, me, lost, move, machine, rows, alone }) {
-    const told = headline(group), holder = group.nodes.find(node => node.owns_group);
+    const told = headline(group), owner = group.nodes.find(node => node.owns_group);
     const taken = rows?.find(row => row.kind === "transition" && Date.now() - row.wall_ms < 20000);
     return [
         !alone && el("p.back", { "data-key": "back" }, el("a", { href: "#/" }, "All services")),
         el("section.verdict." + told.level, { "data-key": "verdict" }, icon(told.level), el("div", null,
             el("h1", null, group.name, group.addresses?.length > 0 && el("span.address", null, " ", group.addresses.map(one => one.split("/")[0]).join(", "))),
             el("p.line", { "aria-live": "polite" }, told.line),
-            el("p.soft", null, holder?.state === "Active" && group.serves === "yes" && told.level !== "move" ? `since ${moment(holder.began)}, for ${span(Date.now() - holder.began)}. ` : "", el("b", null, told.need)))),
+            el("p.soft", null, owner?.state === "Active" && group.serves === "yes" && told.level !== "move" ? `since ${moment(owner.began)}, for ${span(Date.now() - owner.began)}. ` : "", el("b", null, told.need)))),
         decision(group, me), waiting(group), planned(group, me),
         ...group.nodes.filter(node => node.maintenance).map(node => in_maintenance(group, node, me, lost)),
         order_bar(group, me, lost),

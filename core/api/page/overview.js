@@ -14,19 +14,19 @@ const headline = (counts, total, seen) =>
     : counts.warn ? [seen ? "All services run" : "Baton can't see whether all services run", "warn"]
     : [total === 1 ? "The service runs" : `All ${total} services run`, "ok"];
 
-function node_chip(node, holder) {
-    return el("li", null, node.name === holder ? baton() : null, el("span", null, node.name),
+function node_chip(node, owner) {
+    return el("li", null, node.name === owner ? baton() : null, el("span", null, node.name),
         icon(sign[node.state] ?? "unknown"), el("span.soft", null, node_word(node)));
 }
 
 function row({ group, told }) {
-    const holder = group.nodes.find(node => node.name === group.active_node);
+    const owner = group.nodes.find(node => node.name === group.active_node);
     return el("li.row." + told.level, { "data-key": group.name },
         el("a", { href: "#/group/" + encodeURIComponent(group.name) },
             icon(told.level),
             el("span.name", null, group.name),
-            el("span.line", null, told.line, holder?.state === "Active" && told.serves && told.level !== "move"
-                && el("span.soft", null, ` since ${moment(holder.began)}`)),
+            el("span.line", null, told.line, owner?.state === "Active" && told.serves && told.level !== "move"
+                && el("span.soft", null, ` since ${moment(owner.began)}`)),
             el("span.need", null, told.need)),
         el("ul.nodes", null, group.nodes.map(node => node_chip(node, group.active_node))));
 }

@@ -14,7 +14,7 @@ export function brief(group) {
 
 const under_way = {
     failover: "Failing over to", failback: "Moving back to", move: "Moving to", start: "Starting on",
-    restore: "Being put back on", remedy: "Being repaired on", evict: "Being stopped on",
+    restore: "Being put back on", remediation: "Being repaired on", evict: "Being stopped on",
 };
 
 // The headline that `baton status` prints, without its command: here are buttons.
@@ -28,10 +28,10 @@ export function headline({ headline: { level, busy, state, text } }) {
 
 // The same in short, from what `state` events have. { level: act|move|warn|ok, line, need }: act is for a person, now.
 export function verdict(group) {
-    const holder = group.nodes.find(node => node.name === group.active_node);
-    const serves = holder?.status === "running" && group.serves === "yes";
+    const owner = group.nodes.find(node => node.name === group.active_node);
+    const serves = owner?.status === "running" && group.serves === "yes";
     const runs = group.nodes.filter(node => node.status === "running").length > 1 && !group.sight ? "Runs TWICE"
-        : group.serves === "no" ? "DOWN" : group.serves === "yes" && holder ? `Runs on ${holder.name}` : "May be DOWN";
+        : group.serves === "no" ? "DOWN" : group.serves === "yes" && owner ? `Runs on ${owner.name}` : "May be DOWN";
     const say = (level, line, need) => ({ level, line, need, serves });
 
     if (group.moving) {
@@ -42,21 +42,21 @@ export function verdict(group) {
     if (group.blocked) return say("act", runs, "Baton waits for your decision.");
     const { stale, blind, failsafe_node } = group.sight ?? {};
     if (failsafe_node) return say("warn", `Held by ${failsafe_node}`, "It can't reach etcd, and keeps the baton by failsafe. Check etcd.");
-    if (stale && !serves && (blind || !holder))
+    if (stale && !serves && (blind || !owner))
         return say("act", blind ? "Not known who serves" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
     if (stale && serves) return say("warn", runs, "It can't fail over: etcd is unreachable. Check etcd.");
     if (group.phase === "settling") return say("move", "Finding out who serves", "Baton has just started. Wait.");
-    if (!holder) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "There is no active node.");
-    if (holder.status === "stopped") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
-        : group.nodes.some(node => node.healthy === "yes") ? `${holder.name} is the active node, but the service is stopped.`
+    if (!owner) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "There is no active node.");
+    if (owner.status === "stopped") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
+        : group.nodes.some(node => node.healthy === "yes") ? `${owner.name} is the active node, but the service is stopped.`
         : "No server is healthy. Repair one of them.");
-    if (group.serves === "no") return say("act", "DOWN", `Clients get no answer from ${holder.name}.`);
+    if (group.serves === "no") return say("act", "DOWN", `Clients get no answer from ${owner.name}.`);
     if (!serves) return say("warn", runs, "Baton can't see whether it serves.");
     if (group.paused) return say("warn", runs, "Paused: it would not fail over.");
-    if (holder.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");
-    if (!group.nodes.some(node => node !== holder && node.healthy === "yes"))
+    if (owner.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");
+    if (!group.nodes.some(node => node !== owner && node.healthy === "yes"))
         return say("warn", runs, "No other server could take over.");
-    if (holder.is_controller && !group.shadow) return say("warn", runs, "That is the controller's own machine: if it dies, nothing fails over.");
+    if (owner.is_controller && !group.shadow) return say("warn", runs, "That is the controller's own machine: if it dies, nothing fails over.");
     if (group.unready) return say("warn", runs, "Not ready for a move. Look at the checks that fail.");
     return say("ok", runs, group.shadow ? "Only watched: this Baton takes no action." : "Nothing to do.");
 }
@@ -78,7 +78,7 @@ const step_words = {
 };
 
 export function step_line({ what = "", action = "", node }) {
-    const verb = step_words[what] ?? capital(what), subject = action.replace(/^(fence|remedy)(:? |$)/, "");
+    const verb = step_words[what] ?? capital(what), subject = action.replace(/^(fence|remediation)(:? |$)/, "");
     return what === "grant" ? `${verb} ${node}` : `${verb}${subject && " " + subject} on ${node}`;
 }
 
@@ -93,7 +93,7 @@ export function advice(group) {
             risk: `Baton looks at ${node} once more. If it can't be seen stopped, it waits again.`,
         },
         ask: { todo: `A failover waits for your yes. Shall ${node} take over?` },
-        "two-serve": { todo: "Stop the service by hand on all servers but one. Baton then adopts that one." },
+        "split-brain": { todo: "Stop the service by hand on all servers but one. Baton then adopts that one." },
         policy: {
             todo: "Correct the policy, reload it, then resume.",
             risk: "Without the correction it fails again, and Baton waits again.",

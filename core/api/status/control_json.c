@@ -202,15 +202,15 @@ static json_t *node_status_json(
     set_bool(
         object, "is_controller",
         policy_of_site(controller_policy(controller))->is_controller[index]);
-    set_status_text(object, "healthy", group_answer_name(node->fit));
-    set_int(object, "health_for_ms", ago_ms(moment, node->fit_since_ms));
-    set_status_text(object, "health_why", node->fit_why);
+    set_status_text(object, "healthy", group_answer_name(node->healthy));
+    set_int(object, "health_for_ms", ago_ms(moment, node->health_since_ms));
+    set_status_text(object, "health_why", node->health_why);
     maintenance_fill(object, node, moment->wall_ms);
-    set_status_text(object, "status", node_view_status(node->serving));
-    set_status_text(object, "status_why", node->serving_why);
-    if (node->serving_seen_ms != 0) {
-        set_int(object, "status_age_ms", ago_ms(moment, node->serving_seen_ms));
-        set_int(object, "status_for_ms", ago_ms(moment, node->serving_since_ms));
+    set_status_text(object, "status", node_view_status(node->running));
+    set_status_text(object, "status_why", node->status_why);
+    if (node->running_seen_ms != 0) {
+        set_int(object, "status_age_ms", ago_ms(moment, node->running_seen_ms));
+        set_int(object, "status_for_ms", ago_ms(moment, node->status_since_ms));
     }
     set(object, "resources", resources_json(moment, controller, index, node));
     set(object, "start_failure",
@@ -221,9 +221,10 @@ static json_t *node_status_json(
     set_bool(object, "clear", group_is_clear(node));
     if (group->peers != NULL) {
         set_bool(object, "alive", node_view_alive(controller, index));
-        if (group->peers->hold[index] != GROUP_HOLD_NONE) {
+        if (group->peers->blocked[index] != GROUP_BLOCKED_NONE) {
             set_status_text(
-                object, "blocked", group_hold_name((enum group_hold)group->peers->hold[index]));
+                object, "blocked",
+                group_blocked_name((enum group_blocked)group->peers->blocked[index]));
         }
     }
     for (i = 0; i < group->rules.n_probes; i++) {
@@ -292,20 +293,21 @@ static json_t *move_json(
 
 static json_t *hold_json(const struct moment *moment, const struct group *group)
 {
-    json_t *hold;
+    json_t *blocked;
 
-    if (group->hold == GROUP_HOLD_NONE) {
+    if (group->blocked == GROUP_BLOCKED_NONE) {
         return json_null();
     }
-    hold = json_object();
-    set_status_text(hold, "name", group_hold_name(group->hold));
-    set_status_text(hold, "why", group->hold_why);
-    if (group->hold == GROUP_HOLD_UNCONFIRMED || group->hold == GROUP_HOLD_ASK) {
-        set_node(hold, "node", group, group->hold_node);
+    blocked = json_object();
+    set_status_text(blocked, "name", group_blocked_name(group->blocked));
+    set_status_text(blocked, "why", group->blocked_why);
+    if (group->blocked == GROUP_BLOCKED_UNCONFIRMED || group->blocked == GROUP_BLOCKED_ASK) {
+        set_node(blocked, "node", group, group->blocked_node);
     }
-    set(hold, "since", control_json_time(moment->wall_ms - ago_ms(moment, group->hold_since_ms)));
-    set_int(hold, "for_ms", ago_ms(moment, group->hold_since_ms));
-    return hold;
+    set(blocked, "since",
+        control_json_time(moment->wall_ms - ago_ms(moment, group->blocked_since_ms)));
+    set_int(blocked, "for_ms", ago_ms(moment, group->blocked_since_ms));
+    return blocked;
 }
 
 /* What a shadow would have done last. */
@@ -410,7 +412,7 @@ static json_t *decision_json(const struct controller *controller)
     json_t *object = json_object();
 
     set_int(object, "row", row->id);
-    set_status_text(object, "order", decision_order_name(row->order));
+    set_status_text(object, "operation", decision_operation_name(row->order));
     set_status_text(
         object, "why",
         instead != NULL ? instead

@@ -110,7 +110,7 @@ static json_t *passed_json(const struct group *group)
 /* All that the steps of a move may take by the policy's own deadlines. */
 static int64_t patience_ms(const struct policy_table *table)
 {
-    int64_t sum_ms = PATIENCE_MS + 2 * table->rules.look_deadline_ms + policy_move_ms(table);
+    int64_t sum_ms = PATIENCE_MS + 2 * table->rules.status_deadline_ms + policy_move_ms(table);
 
     for (int i = 0; i < table->rules.n_fences; i++) {
         const struct group_action_rules *level = &table->rules.fence[i];

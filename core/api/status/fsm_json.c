@@ -64,7 +64,7 @@ static json_t *decision_json(const struct decision_row *row)
 {
     json_t *object = json_pack(
         "{s:i,s:o,s:o,s:s}", "id", row->id, "needs", decision_facts_of(row->needs), "bars",
-        decision_facts_of(row->bars), "order", decision_order_name(row->order));
+        decision_facts_of(row->bars), "operation", decision_operation_name(row->order));
 
     if (row->server != DECISION_NOBODY) {
         json_object_set_new(object, "server", json_string(decision_server_name(row->server)));

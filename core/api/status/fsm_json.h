@@ -8,7 +8,7 @@
 /* [{"id","from":[STATE,…],"event","needs":[FACT,…],"bars":[FACT,…],"to":STATE,"why"}] */
 json_t *control_json_machine(void);
 
-/* {"facts":[{"name","meaning"}],"rows":[{"id","needs":[FACT,…],"bars":[FACT,…],"order","server","why"}]}
+/* {"facts":[{"name","meaning"}],"rows":[{"id","needs":[FACT,…],"bars":[FACT,…],"operation","server","why"}]}
  * `server` is missing where the order is for none. */
 json_t *control_json_decisions(void);
 

@@ -19,14 +19,14 @@ static const struct group_node *with_report_time(
     int64_t reported_ms = group->peers != NULL ? group->peers->reported_wall_ms[node] : 0;
     char date[DATE_SIZE];
 
-    if (reported_ms <= 0 || group->node[node].fit == GROUP_YES ||
+    if (reported_ms <= 0 || group->node[node].healthy == GROUP_YES ||
         reported_ms > group->wall_ms - REPORT_OLD_MS) {
         return &group->node[node];
     }
     *copy = group->node[node];
     snprintf(
-        copy->fit_why, sizeof copy->fit_why, "%.200s (as of %s)", group->node[node].fit_why,
-        date_text(reported_ms, false, date));
+        copy->health_why, sizeof copy->health_why, "%.200s (as of %s)",
+        group->node[node].health_why, date_text(reported_ms, false, date));
     return copy;
 }
 
@@ -44,14 +44,14 @@ const struct group_node *node_view_node(
     *copy = (struct group_node){
         .priority = last->priority, .health = unknown, .resource = unknown_resources};
     copy->state = FSM_UNKNOWN;
-    copy->fit = copy->serving = GROUP_UNSURE;
-    copy->state_since_ms = copy->fit_since_ms = sight.current_ms;
+    copy->healthy = copy->running = GROUP_UNSURE;
+    copy->state_since_ms = copy->health_since_ms = sight.current_ms;
     snprintf(copy->name, sizeof copy->name, "%s", last->name);
     snprintf(copy->maintenance, sizeof copy->maintenance, "%s", last->maintenance);
     snprintf(
         copy->state_why, sizeof copy->state_why, "no news through etcd; it was %s %lld s ago",
         fsm_state_name(last->state), (long long)(sight.stale_ms / 1000));
-    snprintf(copy->fit_why, sizeof copy->fit_why, "%s", copy->state_why);
+    snprintf(copy->health_why, sizeof copy->health_why, "%s", copy->state_why);
     return copy;
 }
 

@@ -179,7 +179,7 @@ static void say_trouble(const json_t *group, const json_t *node, struct verdict 
 }
 
 /* Names of the standbys whose fitness is `fit`. A node stays Standby while that is not known. */
-static int standbys_with(const json_t *group, const char *fit, char names[256])
+static int standbys_with(const json_t *group, const char *healthy, char names[256])
 {
     json_t *standbys = json_array(), *node;
     int count;
@@ -191,7 +191,7 @@ static int standbys_with(const json_t *group, const char *fit, char names[256])
             json_array_append(standbys, node);
         }
     }
-    count = names_with(standbys, "healthy", fit, names);
+    count = names_with(standbys, "healthy", healthy, names);
     json_decref(standbys);
     return count;
 }
@@ -298,17 +298,17 @@ static bool judge_silence(const json_t *group, struct verdict *verdict)
 
 static bool judge_hold(const json_t *group, struct verdict *verdict)
 {
-    const json_t *hold = json_object_get(group, "blocked");
+    const json_t *blocked = json_object_get(group, "blocked");
     const json_t *cause = owner_of(group) != NULL ? owner_of(group) : first_unwell(group);
-    const char *name = text_of(group, "name"), *node = text_of(hold, "node");
+    const char *name = text_of(group, "name"), *node = text_of(blocked, "node");
 
-    if (!json_is_object(hold)) {
+    if (!json_is_object(blocked)) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (is(hold, "name", "unconfirmed") && node[0] != '\0') {
+    if (is(blocked, "name", "unconfirmed") && node[0] != '\0') {
         hold_unconfirmed(group, node, verdict);
-    } else if (is(hold, "name", "ask")) {
+    } else if (is(blocked, "name", "ask")) {
         if (cause != NULL) {
             say_trouble(group, cause, verdict);
         }
@@ -318,26 +318,27 @@ static bool judge_hold(const json_t *group, struct verdict *verdict)
             is(first_with(group, "nodes", "name", node), "healthy", "yes")
                 ? ""
                 : " --force --reason TEXT");
-    } else if (is(hold, "name", "two-serve")) {
+    } else if (is(blocked, "name", "split-brain")) {
         SAY(verdict->text, "Baton has no record of which one may.");
         SAY(verdict->advice, "Stop it by hand on all but one; Baton adopts that one.");
-    } else if (is(hold, "name", "policy")) {
-        SAY(verdict->text, "It can't fail over, the policy is broken: %s.", text_of(hold, "why"));
+    } else if (is(blocked, "name", "policy")) {
+        SAY(verdict->text, "It can't fail over, the policy is broken: %s.",
+            text_of(blocked, "why"));
         SAY(verdict->advice, "Correct %s. Then: baton reload",
             text_of(json_object_get(group, "policy"), "file"));
-    } else if (is(hold, "name", "epoch") && json_is_object(json_object_get(group, "peers"))) {
+    } else if (is(blocked, "name", "epoch") && json_is_object(json_object_get(group, "peers"))) {
         SAY(verdict->text, "It can't fail over: etcd may be an old copy, or another cluster.");
         SAY(verdict->advice, "Is it the right etcd? Then: baton resume %s", name);
-    } else if (is(hold, "name", "epoch")) {
+    } else if (is(blocked, "name", "epoch")) {
         SAY(verdict->text,
             "It can't fail over: a second batond may be at work, or the state is an old copy.");
         SAY(verdict->advice, "Is this the only batond, with the right state? Then: baton resume %s",
             name);
-    } else if (is(hold, "name", "journal")) {
-        SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
+    } else if (is(blocked, "name", "journal")) {
+        SAY(verdict->text, "It can't fail over: %s.", text_of(blocked, "why"));
         SAY(verdict->advice, "Make room on the disk of the state directory; Baton then goes on.");
     } else {
-        SAY(verdict->text, "It can't fail over: %s.", text_of(hold, "why"));
+        SAY(verdict->text, "It can't fail over: %s.", text_of(blocked, "why"));
         SAY(verdict->advice,
             "This is a bug: keep the log and the journal, and report it. Then: baton resume %s",
             name);

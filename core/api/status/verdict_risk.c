@@ -6,7 +6,8 @@
 #define UNSEEN_MS 60000  /* so long a look may fail before somebody is told */
 #define RECENT_MS 900000 /* as in the Prometheus rule BatonStartFailed */
 
-/* A node that answers its probes, and all the same can't be confirmed out when something moves. */
+/* A node that answers its probes, and all the same can't be confirmed stopped when something moves.
+ */
 static bool judge_looks(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;

@@ -90,7 +90,7 @@ static void report_stopped_instances(struct controller *c)
         const struct group_node *n = &c->group->node[i];
         char text[GROUP_TEXT_MAX];
 
-        if (c->availability.unexpected[i] && group_is_clear(n) && n->serving != GROUP_YES) {
+        if (c->availability.unexpected[i] && group_is_clear(n) && n->running != GROUP_YES) {
             snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
             send_notice(c, GROUP_NOTICE_UNEXPECTED, i, text);
             c->availability.unexpected[i] = false;

@@ -7,7 +7,7 @@
  * decides nothing: what is legal is the group's, what is wise the policy's. It knows no
  * libevent and no socket, so the daemon and the simulator run the same controller.
  *
- * The journal gets each change of a probe and, under the name CONTROLLER_SERVING, of the status
+ * The journal gets each change of a probe and, under the name CONTROLLER_STATUS_NAME, of the status
  * check. In between it gets one result of each probe every 10 s, for the charts of the web page.
  */
 #ifndef BATON_ENGINE_CONTROLLER_CONTROLLER_H
@@ -20,8 +20,8 @@
 #include "engine/policy/policy.h"
 #include "engine/world.h"
 
-#define CONTROLLER_SERVING "serving" /* no probe has this name: nodes have a field of it */
-#define CONTROLLER_HOOK_MS 60000     /* for all hooks of a notice */
+#define CONTROLLER_STATUS_NAME "status" /* no probe has this name: nodes have a field of it */
+#define CONTROLLER_HOOK_MS     60000    /* for all hooks of a notice */
 
 struct controller;
 
@@ -75,8 +75,8 @@ void controller_free(struct controller *controller);
 #define CONTROLLER_ANNOUNCED "announced"
 enum baton_err controller_announce(struct controller *controller, struct baton_error *error);
 
-/* As group_set_way. */
-void controller_set_way(struct controller *controller, int node, const struct site *site);
+/* As group_set_endpoint. */
+void controller_set_endpoint(struct controller *controller, int node, const struct site *site);
 
 /* An operator's command. `node` may be GROUP_NOBODY. `by` says who ("root via socket"),
  * `reason` may be NULL where the command needs none. BATON_REFUSED says why not.
@@ -121,10 +121,10 @@ enum baton_err controller_preview_fence_drill(
 
 enum controller_drill_phase {
     CONTROLLER_DRILL_NONE = 0,
-    CONTROLLER_DRILL_LOOKS, /* does the standby answer, now? Nothing is stopped before */
-    CONTROLLER_DRILL_THERE, /* moved to the standby */
-    CONTROLLER_DRILL_STAYS, /* there, until the way back is clear */
-    CONTROLLER_DRILL_BACK,  /* moved back */
+    CONTROLLER_DRILL_CHECKING, /* does the standby answer, now? Nothing is stopped before */
+    CONTROLLER_DRILL_THERE,    /* moved to the standby */
+    CONTROLLER_DRILL_STAYS,    /* there, until the way back is clear */
+    CONTROLLER_DRILL_BACK,     /* moved back */
 };
 struct controller_drill {
     enum controller_drill_phase phase;

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define DRILL_STAY_MS   3000   /* there at least, for the probes to look at it */
-#define DRILL_BACK_MS   180000 /* there at most, for the old owner to be fit again */
+#define DRILL_BACK_MS   180000 /* there at most, for the old owner to be healthy again */
 #define DRILL_BOOT_MS   900000 /* likewise, if it was fenced and has to boot */
 #define DRILL_ANSWER_MS 3000   /* after a move, for clients to be answered */
 
@@ -116,7 +116,7 @@ static void not_there(struct controller *c)
 
 /* ---- The moves ------------------------------------------------------------------------------- */
 
-/* A node that died a moment ago is fit until its probes have failed often enough. So nothing is
+/* A node that died a moment ago is healthy until its probes have failed often enough. So nothing is
  * stopped before the one that takes over has answered. */
 static void look_first(struct controller *c, int target)
 {
@@ -129,12 +129,12 @@ static enum group_answer answers(struct controller *c, int target)
 {
     const struct group_node *n = &c->group->node[target];
     int64_t now = world_now_ms(c->world);
-    int64_t until = c->drill.looks_ms + c->group->rules.look_deadline_ms + DRILL_LOOK_MS;
+    int64_t until = c->drill.looks_ms + c->group->rules.status_deadline_ms + DRILL_LOOK_MS;
 
-    if (n->serving_seen_ms > c->drill.looks_ms && n->serving != GROUP_UNSURE) {
+    if (n->running_seen_ms > c->drill.looks_ms && n->running != GROUP_UNSURE) {
         return GROUP_YES;
     }
-    if (n->serving_seen_ms > c->drill.looks_ms || now >= until) {
+    if (n->running_seen_ms > c->drill.looks_ms || now >= until) {
         return GROUP_NO;
     }
     drill_arm(c, until - now);
@@ -202,12 +202,12 @@ static void against_back(const struct group *g, int home, char *why, size_t size
     const struct group_node *n = &g->node[home];
 
     why[0] = '\0';
-    if (n->fit != GROUP_YES) {
+    if (n->healthy != GROUP_YES) {
         snprintf(
-            why, size, "it is %s: %s", n->fit == GROUP_NO ? "not fit" : "not known to be fit",
-            n->fit_why);
+            why, size, "it is %s: %s",
+            n->healthy == GROUP_NO ? "not healthy" : "not known to be healthy", n->health_why);
     } else if (n->state != FSM_STANDBY) {
-        snprintf(why, size, "it is not seen standing by: %s", n->serving_why);
+        snprintf(why, size, "it is not seen standing by: %s", n->status_why);
     }
 }
 
@@ -225,7 +225,7 @@ static bool may_go_back(struct controller *c, char *why, size_t size)
         return false;
     case GROUP_NO:
         d->looks_ms = 0; /* again */
-        snprintf(why, size, "it does not answer: %s", c->group->node[d->says.home].serving_why);
+        snprintf(why, size, "it does not answer: %s", c->group->node[d->says.home].status_why);
         return false;
     case GROUP_YES:
         break;
@@ -252,12 +252,12 @@ static void stay(struct controller *c)
         stays_there(c, "something else moves it");
         return;
     }
-    if (g->owner != d->says.away || g->paused || g->hold != GROUP_HOLD_NONE) {
+    if (g->owner != d->says.away || g->paused || g->blocked != GROUP_BLOCKED_NONE) {
         snprintf(
             why, sizeof why, "%s",
             g->owner != d->says.away ? "something else moved it"
             : g->paused              ? "the group was paused"
-                                     : g->hold_why);
+                                     : g->blocked_why);
         stays_there(c, why);
         return;
     }
@@ -296,7 +296,7 @@ static void set_out(struct controller *c)
     if (answer == GROUP_NO) {
         snprintf(
             error.text, sizeof error.text, "%s does not answer: %s",
-            group_node_name(c->group, d->says.away), c->group->node[d->says.away].serving_why);
+            group_node_name(c->group, d->says.away), c->group->node[d->says.away].status_why);
     } else if (
         (!d->fences || drill_fence_admit(c, d->says.home, &error) == BATON_OK) &&
         order_move(c, d->says.away, &error) == BATON_OK) {
@@ -313,7 +313,7 @@ void drill_review(struct controller *c)
     const struct group *g = c->group;
     struct drill *d = &c->drill;
 
-    if (d->says.phase == CONTROLLER_DRILL_LOOKS) {
+    if (d->says.phase == CONTROLLER_DRILL_CHECKING) {
         set_out(c);
     }
     if (d->says.phase == CONTROLLER_DRILL_THERE && is_over(c)) {
@@ -404,16 +404,16 @@ static enum baton_err find_standby(const struct group *g, int *standby, struct b
     int i;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && g->node[i].fit == GROUP_YES && g->node[i].state == FSM_STANDBY) {
+        if (i != g->owner && g->node[i].healthy == GROUP_YES && g->node[i].state == FSM_STANDBY) {
             *standby = i;
             return BATON_OK;
         }
     }
     other = &g->node[g->owner == 0];
     return baton_fail(
-        error, BATON_REFUSED, "no standby is fit for a drill: %s is %s: %s", other->name,
-        other->fit == GROUP_YES ? "not seen standing by" : "not fit",
-        other->fit == GROUP_YES ? other->serving_why : other->fit_why);
+        error, BATON_REFUSED, "no standby is healthy for a drill: %s is %s: %s", other->name,
+        other->healthy == GROUP_YES ? "not seen standing by" : "not healthy",
+        other->healthy == GROUP_YES ? other->status_why : other->health_why);
 }
 
 /* More than what the group itself says of a move: a drill has time. */
@@ -433,9 +433,10 @@ enum baton_err drill_may_now(const struct controller *c, int *standby, struct ba
         return err;
     }
     if (g->owner == GROUP_NOBODY || !serves(g, g->owner) ||
-        g->node[g->owner].serving != GROUP_YES) {
+        g->node[g->owner].running != GROUP_YES) {
         return baton_fail(
-            error, BATON_REFUSED, "a drill needs a holder that serves and is fit, and %s %s",
+            error, BATON_REFUSED,
+            "a drill needs an active node that serves and is healthy, and %s %s",
             group_node_name(g, g->owner), g->owner == GROUP_NOBODY ? "owns the group" : "is not");
     }
     err = find_standby(g, standby, error);
@@ -464,7 +465,7 @@ enum baton_err drill_begin(
     d->says.away = standby;
     d->says.outage_ms[0] = d->says.outage_ms[1] = d->says.took_ms[0] = d->says.took_ms[1] = -1;
     drill_disarm(c);
-    d->says.phase = CONTROLLER_DRILL_LOOKS;
+    d->says.phase = CONTROLLER_DRILL_CHECKING;
     look_first(c, standby);
     snprintf(
         text, sizeof text, "from %.40s%s to %.40s and back, by %.60s%s%.60s",

@@ -110,7 +110,7 @@ enum group_answer drill_fence_is_proven(const struct controller *c)
     if (only_kills(c, d->says.home) || n->known_boot != d->boot) {
         return GROUP_YES;
     }
-    return n->boot != 0 && n->serving != GROUP_UNSURE && n->serving_seen_ms > d->over_ms
+    return n->boot != 0 && n->running != GROUP_UNSURE && n->running_seen_ms > d->over_ms
                ? GROUP_NO
                : GROUP_UNSURE;
 }

@@ -1,8 +1,8 @@
-/* The policy's part: is each node fit, should a remedy be tried, is it time to move?
+/* The policy's part: is each node fit, should a remediation be tried, is it time to move?
  * Asked after everything that happened; what it proposes goes to the group, which may
  * refuse. The reasons are kept for `baton why`.
  *
- * Among peers it judges this node alone; what the others are fit for their own Batons say. */
+ * Among peers it judges this node alone; what the others are healthy for their own Batons say. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -52,7 +52,7 @@ static bool judge_fitness(struct controller *c)
         if (!controller_watches(c, node)) {
             continue;
         }
-        if (policy_fit(c->policy, node, &verdict, &error) != BATON_OK) {
+        if (policy_health(c->policy, node, &verdict, &error) != BATON_OK) {
             evaluate_broken(c, node, error.text);
             return false;
         }
@@ -61,7 +61,7 @@ static bool judge_fitness(struct controller *c)
             struct group_event event = controller_event(c, GROUP_EV_VERDICT);
 
             event.u.verdict.node = node;
-            event.u.verdict.fit = verdict.answer;
+            event.u.verdict.healthy = verdict.answer;
             event.u.verdict.why = verdict.why;
             controller_feed(c, &event, NULL);
         }
@@ -69,22 +69,23 @@ static bool judge_fitness(struct controller *c)
     return true;
 }
 
-/* True where a remedy has begun or the policy is broken: nothing more to ask now. */
-static bool judge_remedies(struct controller *c)
+/* True where a remediation has begun or the policy is broken: nothing more to ask now. */
+static bool judge_remediations(struct controller *c)
 {
     struct baton_error error;
-    int node, remedy;
+    int node, remediation;
 
     for (node = 0; node < c->group->n_nodes; node++) {
-        for (remedy = 0; remedy < c->group->rules.n_remedies; remedy++) {
+        for (remediation = 0; remediation < c->group->rules.n_remediations; remediation++) {
             struct policy_verdict verdict;
             struct group_event event;
 
             if (!controller_watches(c, node) ||
-                group_may_remedy(c->group, node, remedy, NULL) != BATON_OK) {
+                group_may_remediation(c->group, node, remediation, NULL) != BATON_OK) {
                 continue;
             }
-            if (policy_remedy_when(c->policy, remedy, node, &verdict, &error) != BATON_OK) {
+            if (policy_remediation_when(c->policy, remediation, node, &verdict, &error) !=
+                BATON_OK) {
                 evaluate_broken(c, node, error.text);
                 return true;
             }
@@ -92,10 +93,10 @@ static bool judge_remedies(struct controller *c)
             if (verdict.answer != GROUP_YES) {
                 continue;
             }
-            event = controller_event(c, GROUP_EV_REMEDY);
-            event.u.remedy.node = node;
-            event.u.remedy.remedy = remedy;
-            event.u.remedy.why = verdict.why;
+            event = controller_event(c, GROUP_EV_REMEDIATION);
+            event.u.remediation.node = node;
+            event.u.remediation.remediation = remediation;
+            event.u.remediation.why = verdict.why;
             if (controller_feed(c, &event, NULL) == BATON_OK) {
                 return true;
             }
@@ -160,11 +161,11 @@ static void judge_transitions(struct controller *c)
 void evaluate_policy(struct controller *c)
 {
     c->again_ms = GROUP_NEVER_MS;
-    if (c->group->hold == GROUP_HOLD_POLICY || c->group->hold == GROUP_HOLD_FROZEN) {
+    if (c->group->blocked == GROUP_BLOCKED_POLICY || c->group->blocked == GROUP_BLOCKED_FROZEN) {
         return;
     }
     policy_round(c->policy, true);
-    if (judge_fitness(c) && !judge_remedies(c)) {
+    if (judge_fitness(c) && !judge_remediations(c)) {
         judge_transitions(c);
     }
     policy_round(c->policy, false);

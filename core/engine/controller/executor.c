@@ -62,10 +62,10 @@ static enum policy_entry entry_of(enum group_step_kind kind)
         return POLICY_SYNC;
     case GROUP_STEP_ARM:
         return POLICY_ARM;
-    case GROUP_STEP_REMEDY:
-        return POLICY_REMEDY;
+    case GROUP_STEP_REMEDIATION:
+        return POLICY_REMEDIATION;
     case GROUP_STEP_STATUS:
-        return POLICY_SERVING;
+        return POLICY_STATUS;
     case GROUP_STEP_ASK:
     case GROUP_STEP_GRANT:
     case GROUP_STEP_RELEASE:
@@ -73,7 +73,7 @@ static enum policy_entry entry_of(enum group_step_kind kind)
         break;
     }
     assert(!"the policy has no step of this kind");
-    return POLICY_SERVING;
+    return POLICY_STATUS;
 }
 
 static void tell_step(struct controller *c, const struct group_effect *effect)
@@ -234,7 +234,7 @@ void executor_effects(struct controller *c, const struct group_effects *effects)
         case GROUP_DO_NOTICE:
             tell_notice(c, &effect->u.record, ended);
             break;
-        case GROUP_DO_LOOK:
+        case GROUP_DO_STATUS_CHECK:
             schedule_look_now(c, effect->u.look.node);
             break;
         }

@@ -47,7 +47,7 @@ static void fencing_token_answered(void *arg, uint64_t request, const struct wor
         event.u.fencing_token.outcome = GROUP_FAIL; /* it was only read */
     }
     if (event.u.fencing_token.outcome == GROUP_UNKNOWN) {
-        controller_log(c, WORLD_DEBUG, node, "mark", "%s", result->detail);
+        controller_log(c, WORLD_DEBUG, node, "fencing-token", "%s", result->detail);
     }
     if (event.u.fencing_token.outcome != GROUP_FAIL) {
         m->done_epoch[node] = m->asked_epoch[node];
@@ -60,7 +60,7 @@ static void fencing_token_answered(void *arg, uint64_t request, const struct wor
         release_steps(c, node);
     }
     if ((m->done_epoch[node] != c->group->epoch || write_due) &&
-        c->group->hold != GROUP_HOLD_EPOCH) {
+        c->group->blocked != GROUP_BLOCKED_EPOCH) {
         fencing_token_ask(c, node, write_due); /* the epoch has risen since, or it was only read */
     }
     controller_settle(c);
@@ -116,9 +116,9 @@ static void ask_all(void *arg, uint64_t request, const struct world_result *resu
     m->every_ms = m->every_ms * 2 < TOKENS_EVERY_MS ? m->every_ms * 2 : TOKENS_EVERY_MS;
 }
 
-void controller_set_way(struct controller *controller, int node, const struct site *site)
+void controller_set_endpoint(struct controller *controller, int node, const struct site *site)
 {
-    group_set_way(controller->group, node, site);
+    group_set_endpoint(controller->group, node, site);
 }
 
 void fencing_token_begin(struct controller *c)

@@ -35,7 +35,7 @@ static struct hook_call call_of(const struct controller *c, const struct group_r
         .owner = g->owner,
         .epoch = g->epoch,
         .wall_ms = c->world->ops->wall_ms(c->world),
-        .hold = g->hold};
+        .blocked = g->blocked};
 
     availability_nodes(c, record, &call.old_node, &call.new_node);
     return call;
@@ -65,7 +65,7 @@ static uint64_t start_hooks(
         {"OLD_NODE", name_or_empty(c->group, call->old_node)},
         {"NEW_NODE", name_or_empty(c->group, call->new_node)},
         {"EPOCH", epoch},
-        {"BLOCKED", call->hold == GROUP_HOLD_NONE ? "" : group_hold_name(call->hold)},
+        {"BLOCKED", call->blocked == GROUP_BLOCKED_NONE ? "" : group_blocked_name(call->blocked)},
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
         {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
         {"PLAN", plan == GROUP_MOVE_NONE ? "" : group_move_name(plan)},

@@ -3,7 +3,7 @@
  *   controller.c      life, commands, reload, the one way of an event into the group
  *   schedule.c        probes and looks: when, and what came of them
  *   tripwire.c        what tells at once that the owner's service ends, and what that says
- *   evaluate.c        the policy's verdicts, remedies and proposals
+ *   evaluate.c        the policy's verdicts, remediations and proposals
  *   executor.c        the group's effects carried out: steps, notices
  *   alert.c           what monitoring systems outside say, and what came of it
  *   fencing_token.c   what the nodes remember of the last epoch
@@ -33,16 +33,16 @@
 
 #include "engine/controller/controller.h"
 
-#define CONTROLLER_RECORDS_MAX 8192 /* on their way to the journal */
-#define CONTROLLER_REWRITE_MS  2000 /* after a journal write that failed */
-#define CONTROLLER_LATER_MS    5  /* for so long a record that nobody waits for waits for others */
-#define CONTROLLER_HOOKS_MAX   64 /* notices whose hooks have not run yet */
-#define CONTROLLER_PENDING_MAX 16
-#define CONTROLLER_URGENT_MS   2     /* between two urgent questions */
-#define CONTROLLER_BEATS_KEPT  10    /* of so many answers to a heartbeat one is reported */
-#define CONTROLLER_SAMPLE_MS   10000 /* an unchanged result of a probe is journaled so often */
-#define CONTROLLER_STALL_MS    2000  /* a beat so late: this process stood still */
-#define CONTROLLER_LOOK        (-1)  /* "probe" number of a look */
+#define CONTROLLER_RECORDS_MAX  8192 /* on their way to the journal */
+#define CONTROLLER_REWRITE_MS   2000 /* after a journal write that failed */
+#define CONTROLLER_LATER_MS     5  /* for so long a record that nobody waits for waits for others */
+#define CONTROLLER_HOOKS_MAX    64 /* notices whose hooks have not run yet */
+#define CONTROLLER_PENDING_MAX  16
+#define CONTROLLER_URGENT_MS    2     /* between two urgent questions */
+#define CONTROLLER_BEATS_KEPT   10    /* of so many answers to a heartbeat one is reported */
+#define CONTROLLER_SAMPLE_MS    10000 /* an unchanged result of a probe is journaled so often */
+#define CONTROLLER_STALL_MS     2000  /* a beat so late: this process stood still */
+#define CONTROLLER_STATUS_CHECK (-1)  /* "probe" number of a look */
 
 /* One probe on one node, or the look at one node. */
 struct schedule_slot {
@@ -97,7 +97,7 @@ struct hook_call {
     struct group_record record;
     int owner;
     int64_t epoch, wall_ms;
-    enum group_hold hold;
+    enum group_blocked blocked;
     int old_node, new_node; /* of a move or an outage; otherwise GROUP_NOBODY */
 };
 

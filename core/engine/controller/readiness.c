@@ -140,12 +140,12 @@ static void on_fencing_token(void *arg, uint64_t request, const struct world_res
     }
     readiness_answer(
         entry, answered ? GROUP_FAIL : GROUP_UNKNOWN, result->detail,
-        !answered
-            ? "see whether the server can be reached, and whether its disk hangs"
-            : "make the folder for fencing tokens writable there, or name another one: <marks "
-              "directory=\"…\"/>. "
-              "Until then this server is the last choice, and a second monitor is not "
-              "noticed there");
+        !answered ? "see whether the server can be reached, and whether its disk hangs"
+                  : "make the folder for fencing tokens writable there, or name another one: "
+                    "<fencing-tokens "
+                    "directory=\"…\"/>. "
+                    "Until then this server is the last choice, and a second monitor is not "
+                    "noticed there");
 }
 
 /* ---- Asking ------------------------------------------------------------------------------ */
@@ -317,7 +317,8 @@ struct readiness *readiness_new(const struct readiness_setup *setup)
     }
     for (i = 0; setup->fencing_tokens && i < setup->n_nodes; i++) {
         readiness_add(
-            readiness, "marks", "the server can remember the last grant", CHECK_FENCING_TOKENS, i);
+            readiness, "fencing-tokens", "the server can remember the last grant",
+            CHECK_FENCING_TOKENS, i);
     }
     for (i = READINESS_ETCD_FACTS; setup->fact != NULL && i < n_facts; i++) {
         readiness_add(readiness, facts[i].name, facts[i].title, -1 - i, GROUP_NOBODY);

@@ -200,7 +200,7 @@ static bool is_outdated(const struct controller *c, const struct readiness_item 
     const struct group_node *node = item->node != GROUP_NOBODY ? &c->group->node[item->node] : NULL;
 
     return node != NULL && (node->state == FSM_STANDBY || node->state == FSM_ACTIVE) &&
-           (node->state_since_ms > item->at_ms || node->serving_since_ms > item->at_ms);
+           (node->state_since_ms > item->at_ms || node->status_since_ms > item->at_ms);
 }
 
 static void check_again(void *arg, uint64_t request, const struct world_result *result)

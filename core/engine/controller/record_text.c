@@ -46,7 +46,7 @@ enum world_level controller_level(const struct group_record *record)
                    : WORLD_WARNING;
     }
     switch (record->notice) {
-    case GROUP_NOTICE_HOLD:
+    case GROUP_NOTICE_BLOCKED:
     case GROUP_NOTICE_FAILED:
     case GROUP_NOTICE_UNEXPECTED:
         return WORLD_ALERT;

@@ -15,8 +15,8 @@ static int64_t every_ms(const struct schedule_slot *slot)
 {
     const struct policy_table *table = policy_table(slot->controller->policy);
 
-    return slot->probe == CONTROLLER_LOOK ? table->look_every_ms
-                                          : table->probe[slot->probe].every_ms;
+    return slot->probe == CONTROLLER_STATUS_CHECK ? table->status_every_ms
+                                                  : table->probe[slot->probe].every_ms;
 }
 
 static void schedule_arm(struct schedule_slot *slot, int64_t delay_ms)
@@ -108,13 +108,13 @@ void controller_observed(
 
 static bool is_external(const struct schedule_slot *slot)
 {
-    return slot->probe != CONTROLLER_LOOK &&
+    return slot->probe != CONTROLLER_STATUS_CHECK &&
            slot->controller->group->rules.probe[slot->probe].external;
 }
 
 static bool rests(const struct schedule_slot *slot)
 {
-    return slot->probe != CONTROLLER_LOOK &&
+    return slot->probe != CONTROLLER_STATUS_CHECK &&
            group_probe_rests(slot->controller->group, slot->node, slot->probe);
 }
 
@@ -128,7 +128,7 @@ static void ask_the_others(const struct schedule_slot *slot)
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *other = &c->slot[i];
 
-        if (other->node == slot->node && other != slot && other->probe != CONTROLLER_LOOK &&
+        if (other->node == slot->node && other != slot && other->probe != CONTROLLER_STATUS_CHECK &&
             !is_external(other) && !rests(other)) {
             schedule_ask_urgently(other);
         }
@@ -158,10 +158,10 @@ static void probe_over(
 
 static const char *sight(const struct group_node *n)
 {
-    return n->serving_seen_ms == 0 ? "unknown" : group_answer_name(n->serving);
+    return n->running_seen_ms == 0 ? "unknown" : group_answer_name(n->running);
 }
 
-/* Who can't be looked at can't be confirmed out either: a failover would end on hold. */
+/* Who can't be looked at can't be confirmed stopped either: a failover would end on hold. */
 static void tell_doubt(struct controller *c, int node, const char *before)
 {
     const struct group_node *n = &c->group->node[node];
@@ -169,21 +169,21 @@ static void tell_doubt(struct controller *c, int node, const char *before)
 
     if (strcmp(before, now) != 0 && (strcmp(before, unsure) == 0 || strcmp(now, unsure) == 0)) {
         controller_log(
-            c, WORLD_INFO, node, "probe", CONTROLLER_SERVING " %s → %s: %s", before, now,
-            n->serving_why);
+            c, WORLD_INFO, node, "probe", CONTROLLER_STATUS_NAME " %s → %s: %s", before, now,
+            n->status_why);
     }
 }
 
 static void take_look(
     struct controller *c, int node, int64_t began_ms, const struct policy_result *result)
 {
-    struct group_event event = controller_event(c, GROUP_EV_LOOKED);
+    struct group_event event = controller_event(c, GROUP_EV_STATUS);
     const char *before = sight(&c->group->node[node]);
 
-    event.u.looked.node = node;
-    event.u.looked.began_ms = began_ms;
-    event.u.looked.status = result->status;
-    event.u.looked.detail = result->detail;
+    event.u.status.node = node;
+    event.u.status.began_ms = began_ms;
+    event.u.status.status = result->status;
+    event.u.status.detail = result->detail;
     controller_take(c, &event, NULL);
     tell_doubt(c, node, before);
     controller_settle(c);
@@ -200,7 +200,7 @@ static void keep_look(struct schedule_slot *slot, const struct policy_result *re
     slot->kept = true;
     slot->kept_outcome = result->outcome;
     c->world->ops->observe(
-        c->world, c->group->name, c->group->node[slot->node].name, CONTROLLER_SERVING,
+        c->world, c->group->name, c->group->node[slot->node].name, CONTROLLER_STATUS_NAME,
         result->outcome, result->latency_us, result->detail);
 }
 
@@ -227,7 +227,7 @@ static void task_over(void *arg, const struct policy_result *result)
     if (result->broken) {
         evaluate_broken(c, slot->node, result->detail);
     }
-    if (slot->probe == CONTROLLER_LOOK) {
+    if (slot->probe == CONTROLLER_STATUS_CHECK) {
         look_over(slot, result);
     } else {
         probe_over(slot, result->outcome, result->latency_us, result->value, result->detail);
@@ -247,7 +247,7 @@ static int64_t slow_timeout_ms(const struct schedule_slot *slot)
 {
     const struct group_probe_rules *rules = slot->controller->group->rules.probe;
 
-    return slot->probe != CONTROLLER_LOOK && rules[slot->probe].patience_ms > 0
+    return slot->probe != CONTROLLER_STATUS_CHECK && rules[slot->probe].patience_ms > 0
                ? (rules[slot->probe].fall - 1) * every_ms(slot)
                : 0;
 }
@@ -327,10 +327,10 @@ static void schedule_ask(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;
     const struct policy_table *table = policy_table(c->policy);
-    bool look = slot->probe == CONTROLLER_LOOK;
+    bool look = slot->probe == CONTROLLER_STATUS_CHECK;
     struct world_request request;
     int64_t timeout_ms =
-        look ? table->rules.look_deadline_ms : table->probe[slot->probe].timeout_ms;
+        look ? table->rules.status_deadline_ms : table->probe[slot->probe].timeout_ms;
     struct baton_error error;
 
     slot->busy = slot->asked = true;
@@ -342,7 +342,7 @@ static void schedule_ask(struct schedule_slot *slot, bool periodic)
         return;
     }
     slot->task = policy_run(
-        c->policy, look ? POLICY_SERVING : POLICY_PROBE, look ? periodic : slot->probe, slot->node,
+        c->policy, look ? POLICY_STATUS : POLICY_PROBE, look ? periodic : slot->probe, slot->node,
         slot->began_ms + timeout_ms, task_over, slot, &error);
     if (slot->task == NULL) {
         slot->busy = false;
@@ -437,7 +437,7 @@ enum baton_err controller_announce(struct controller *controller, struct baton_e
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *slot = &c->slot[i];
 
-        if (slot->node == owner && slot->probe != CONTROLLER_LOOK &&
+        if (slot->node == owner && slot->probe != CONTROLLER_STATUS_CHECK &&
             strcmp(c->group->rules.probe[slot->probe].name, CONTROLLER_ANNOUNCED) == 0) {
             if (!slot->busy) {
                 schedule_ask_urgently(slot);
@@ -460,7 +460,7 @@ void schedule_look_now(struct controller *c, int node)
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *slot = &c->slot[i];
 
-        if (slot->probe != CONTROLLER_LOOK || slot->node != node) {
+        if (slot->probe != CONTROLLER_STATUS_CHECK || slot->node != node) {
             continue;
         }
         if (slot->busy) {
@@ -497,7 +497,7 @@ void schedule_start(struct controller *c)
     c->n_slots = (end - first) * (n_probes + 1);
     c->slot = memory_zeroed((size_t)c->n_slots, sizeof c->slot[0]);
     for (node = first; node < end; node++) {
-        for (probe = CONTROLLER_LOOK; probe < n_probes; probe++) {
+        for (probe = CONTROLLER_STATUS_CHECK; probe < n_probes; probe++) {
             struct schedule_slot *slot = &c->slot[i++];
 
             slot->controller = c;
@@ -509,7 +509,7 @@ void schedule_start(struct controller *c)
                     slot, policy_table(c->policy)->probe[probe].expires_ms); /* after a reload */
             } else {
                 /* What is well is soon known; what fails has its time. */
-                slot->urgent = probe != CONTROLLER_LOOK ? GROUP_OK : GROUP_UNKNOWN;
+                slot->urgent = probe != CONTROLLER_STATUS_CHECK ? GROUP_OK : GROUP_UNKNOWN;
                 schedule_arm(slot, c->delay_ms);
             }
         }

@@ -89,7 +89,7 @@ static void check_probe(const struct controller *c, int probe, struct controller
             "On %s, the %s %s fails: %s", n->name, kind, rules->name, health->detail);
     } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
         /* A broken login, to the node or to an API of the service, does not affect clients. */
-        if (overdue && !(answers_clients(g, n) && (rules->own || n->serving == GROUP_UNSURE))) {
+        if (overdue && !(answers_clients(g, n) && (rules->own || n->running == GROUP_UNSURE))) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the %s %s can't be checked: %s", n->name, kind,
                 rules->name, health->detail);
@@ -139,7 +139,7 @@ static void check_indirect_probes(const struct group *g, struct controller_servi
 static bool may_serve_without(const struct group *g, const struct group_node *n, int resource)
 {
     if (!g->rules.resource[resource].address) {
-        return n->listener[0] != '\0' || (n->serving == GROUP_YES && answers_clients(g, n));
+        return n->listener[0] != '\0' || (n->running == GROUP_YES && answers_clients(g, n));
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->rules.resource[i].address && n->resource[i].status.state == GROUP_RESOURCE_RUNNING) {
@@ -159,7 +159,7 @@ static void check_resource(const struct controller *c, int i, struct controller_
     const char *colon = detail[0] != '\0' ? ": " : "";
     enum group_resource_state state = n->resource[i].shown;
     enum controller_service_level level =
-        n->serving == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT : SERVICE_DOWN;
+        n->running == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT : SERVICE_DOWN;
     char span[64];
 
     if (state == GROUP_RESOURCE_UNKNOWN) {
@@ -189,13 +189,13 @@ static void check_node(const struct controller *c, int node, struct controller_s
     const struct group_node *n = &g->node[node];
 
     *service = (struct controller_service){.level = SERVICE_UP, .node = node};
-    if (n->serving == GROUP_UNSURE && n->managed && group_is_clear(n)) {
+    if (n->running == GROUP_UNSURE && n->managed && group_is_clear(n)) {
         add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
-    } else if (n->serving == GROUP_UNSURE && !answers_clients(g, n)) {
+    } else if (n->running == GROUP_UNSURE && !answers_clients(g, n)) {
         if (n->state == FSM_ACTIVE || group_node_answers(g, node)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "The status of %s is unknown: %s", n->name,
-                n->serving_why);
+                n->status_why);
         } else {
             add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
         }
@@ -224,7 +224,7 @@ void controller_service(const struct controller *controller, struct controller_s
                                            GROUP_NOBODY, "There is no active node"};
     }
     for (int i = 0; i < g->n_nodes && out->level != SERVICE_UP; i++) {
-        enum group_answer runs = g->node[i].serving;
+        enum group_answer runs = g->node[i].running;
 
         if (i != g->owner && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->owner < 0))) {
             check_node(controller, i, &other);

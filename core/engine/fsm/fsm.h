@@ -19,37 +19,37 @@ enum fsm_state {
     FSM_UNKNOWN = 0,
     FSM_STANDBY,      /* fit, not serving, ready to take over */
     FSM_ACTIVE,       /* owns the group, serving, verified */
-    FSM_DEGRADED,     /* not fit; with the baton: impaired, still the one allowed to serve */
+    FSM_DEGRADED,     /* not healthy; with the baton: impaired, still the one allowed to serve */
     FSM_FAILING_OVER, /* taking the baton because the owner failed */
     FSM_FAILING_BACK, /* taking the baton from a healthy owner, planned */
 };
 #define FSM_STATES 6
 
 enum fsm_event {
-    FSM_FIT = 0,   /* the policy finds the node fit */
-    FSM_UNFIT,     /* the policy finds the node unfit */
-    FSM_ADOPTED,   /* start-up: it serves alone, or the record names it */
-    FSM_RESUMED,   /* start-up: an interrupted handover to it goes on */
-    FSM_PROMOTE,   /* take over from a failed owner */
-    FSM_RECLAIM,   /* take back from a healthy owner */
-    FSM_COMPLETED, /* the handover's steps are done and verified */
-    FSM_CANCELLED, /* the handover ended before the grant */
-    FSM_FAILED,    /* the handover ended after the grant, and the node does not serve */
-    FSM_RECOVERED, /* a degraded owner is fit again and serves */
-    FSM_RELEASED,  /* gave the baton up: its stop is confirmed */
-    FSM_LOST,      /* the baton was taken from it: lease lost, or fenced */
-    FSM_FORGOTTEN, /* an operator had the group in hand: it is looked at afresh */
+    FSM_HEALTHY = 0, /* the policy finds the node fit */
+    FSM_UNHEALTHY,   /* the policy finds the node unhealthy */
+    FSM_ADOPTED,     /* start-up: it serves alone, or the record names it */
+    FSM_RESUMED,     /* start-up: an interrupted handover to it goes on */
+    FSM_PROMOTE,     /* take over from a failed owner */
+    FSM_RECLAIM,     /* take back from a healthy owner */
+    FSM_COMPLETED,   /* the handover's steps are done and verified */
+    FSM_CANCELLED,   /* the handover ended before the grant */
+    FSM_FAILED,      /* the handover ended after the grant, and the node does not serve */
+    FSM_RECOVERED,   /* a degraded owner is healthy again and serves */
+    FSM_RELEASED,    /* gave the baton up: its stop is confirmed */
+    FSM_LOST,        /* the baton was taken from it: lease lost, or fenced */
+    FSM_FORGOTTEN,   /* an operator had the group in hand: it is looked at afresh */
 };
 #define FSM_EVENTS 13
 
 /* What is true now, as far as C can check it. */
 enum fsm_fact {
-    FSM_HOLDS = 1 << 0,        /* this node owns the group */
+    FSM_OWNS_GROUP = 1 << 0,   /* this node owns the group */
     FSM_IDLE = 1 << 1,         /* no other handover runs in the group */
     FSM_OWNER_GONE = 1 << 2,   /* no owner, or the owner has been given up */
     FSM_PREFERRED = 1 << 3,    /* preferred over the owner */
     FSM_REACHABLE = 1 << 4,    /* the owner is reachable and can be stopped in order */
-    FSM_OUT = 1 << 5,          /* this node is confirmed out: it does not serve */
+    FSM_CLEAR = 1 << 5,        /* this node is confirmed stopped: it does not serve */
     FSM_VERIFIED = 1 << 6,     /* it is seen to serve */
     FSM_FORCED = 1 << 7,       /* an operator insists and has named the risk */
     FSM_PLANNED_BACK = 1 << 8, /* the handover at hand is a failback */

@@ -6,8 +6,8 @@
 #include <string.h>
 
 static const char *const fact_words[FSM_FACTS] = {
-    "holds",         "idle",   "holder-gone", "preferred", "reachable",
-    "confirmed-out", "serves", "forced",      "failback",
+    "owns-group", "idle",   "owner-gone", "preferred", "reachable",
+    "clear",      "serves", "forced",     "failback",
 };
 
 static void put_conditions(

@@ -187,20 +187,20 @@ static enum group_answer runs_anything(const struct group *g, const struct group
     return runs;
 }
 
-static void summarize(struct group *g, int node, enum group_answer serving, const char *why)
+static void summarize(struct group *g, int node, enum group_answer running, const char *why)
 {
     struct group_node *n = &g->node[node];
     bool whole = is_whole(&g->rules, n);
 
-    if (n->serving_seen_ms == 0 || n->serving != serving || n->whole != whole) {
-        n->serving_run = 0;
-        n->serving_since_ms = g->now_ms;
+    if (n->running_seen_ms == 0 || n->running != running || n->whole != whole) {
+        n->status_run = 0;
+        n->status_since_ms = g->now_ms;
     }
-    n->serving = serving;
+    n->running = running;
     n->whole = whole;
-    n->serving_run++;
-    n->serving_seen_ms = g->now_ms;
-    SET_TEXT(n->serving_why, why);
+    n->status_run++;
+    n->running_seen_ms = g->now_ms;
+    SET_TEXT(n->status_why, why);
 }
 
 void belief_set_resource(
@@ -238,7 +238,7 @@ void belief_change_resources(struct group *g, int node, const struct group_rules
     } else if (check_scope(n, new_rules)) {
         belief_drop_status(g, node, "no status since a resource was added");
     } else if (
-        new_rules->n_resources < g->rules.n_resources && n->serving == GROUP_YES && !n->whole) {
+        new_rules->n_resources < g->rules.n_resources && n->running == GROUP_YES && !n->whole) {
         belief_drop_status(g, node, "no answer yet"); /* What did not run may be gone. */
     }
     memory_free(n->resource);
@@ -268,7 +268,7 @@ void belief_review(struct group *g, struct group_effects *fx, int node)
     bool rebooted = n->belief == GROUP_MAY_RUN && n->belief_scope != 0 && n->boot != 0 &&
                     n->boot != n->belief_scope;
 
-    if (n->serving == GROUP_NO && n->listener[0] == '\0' && !fencing_token_pending(g, node) &&
+    if (n->running == GROUP_NO && n->listener[0] == '\0' && !fencing_token_pending(g, node) &&
         (!operation_is_on(g, node) || operation_is(g, DECISION_FENCE) ||
          (n->shutting_down && !step_starts_resource(g)))) {
         belief_update(
@@ -327,13 +327,13 @@ void belief_read_status(
     }
     n->evidence_ms = requested_ms;
     read_answer(g, node, status, detail);
-    if (n->serving == GROUP_YES || n->listener[0] != '\0') {
+    if (n->running == GROUP_YES || n->listener[0] != '\0') {
         belief_update(
             g, fx, node,
             operation_is_on(g, node) && step_starts_resource(g) ? EVIDENCE_START : EVIDENCE_SEEN);
     } else if (n->stranger) {
         summarize(g, node, GROUP_UNSURE, fencing_token_stranger);
-    } else if (g->now_ms - requested_ms > g->rules.look_deadline_ms + GROUP_LATE_MS) {
+    } else if (g->now_ms - requested_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {
         summarize(g, node, GROUP_UNSURE, "the answer came too late");
     }
     belief_review(g, fx, node);
@@ -352,9 +352,9 @@ void belief_mirror(struct group *g, int node, const struct group_member *member)
     for (int i = 0; i < g->rules.n_resources; i++) {
         set_state(g, &n->resource[i], member->resource[i]);
     }
-    summarize(g, node, member->serving, member->serving_why);
-    SET_TEXT(n->listener, member->has_listener ? member->serving_why : "");
-    n->met = n->met || (n->alive && n->serving != GROUP_UNSURE);
+    summarize(g, node, member->running, member->status_why);
+    SET_TEXT(n->listener, member->has_listener ? member->status_why : "");
+    n->met = n->met || (n->alive && n->running != GROUP_UNSURE);
     n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
     n->belief_scope = member->may_run ? 0 : member->belief_scope;
     check_scope(n, &g->rules);

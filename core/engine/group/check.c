@@ -48,7 +48,7 @@ static struct verdict check_run(const struct group *g, const struct group_effect
         return (struct verdict){1,
                                 "a start step runs while its node is clear, or another one is not"};
     }
-    if ((kind == GROUP_STEP_START || kind == GROUP_STEP_REMEDY || kind == GROUP_STEP_FENCE) &&
+    if ((kind == GROUP_STEP_START || kind == GROUP_STEP_REMEDIATION || kind == GROUP_STEP_FENCE) &&
         effect->u.run.ref.seq > g->recorded_seq) {
         return (struct verdict){5, "a step runs before its record is durable"};
     }
@@ -109,8 +109,8 @@ void check_invariants(struct group *g, struct group_effects *fx, int first)
     }
     if (broken.number != 0) {
         fx->count = kept;
-        hold_begin(
-            g, fx, GROUP_HOLD_FROZEN, GROUP_NOBODY,
+        blocked_begin(
+            g, fx, GROUP_BLOCKED_FROZEN, GROUP_NOBODY,
             "invariant %d is broken: %s. This is a bug in Baton: the service is left as it is, "
             "please report the history",
             broken.number, broken.text);

@@ -25,7 +25,7 @@ static bool is_gone(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
 
     return facts_silent(g, node) ||
-           (n->serving == GROUP_UNSURE && g->now_ms - n->serving_since_ms >= GROUP_SILENT_MS &&
+           (n->running == GROUP_UNSURE && g->now_ms - n->status_since_ms >= GROUP_SILENT_MS &&
             g->now_ms - n->heard_ms >= GROUP_SILENT_MS);
 }
 
@@ -37,7 +37,7 @@ static bool can_call_off_fence(const struct group *g)
 
     return op->step.action + 1 == g->rules.self_fence &&
            (!facts_seen(g, op->node) ||
-            (n->serving != GROUP_UNSURE && n->evidence_ms > op->began_ms));
+            (n->running != GROUP_UNSURE && n->evidence_ms > op->began_ms));
 }
 
 /* Each fence level is sent only if the table still orders the fence. Of those that were sent, only
@@ -70,7 +70,7 @@ static int find_rival(const struct group *g, const struct situation_facts *facts
 {
     int node = g->operation.node, peer = facts->server[DECISION_HIDDEN_ONE];
     bool runs = peer != GROUP_NOBODY && peer != node &&
-                (g->node[peer].serving == GROUP_YES || g->node[peer].listener[0] != '\0');
+                (g->node[peer].running == GROUP_YES || g->node[peer].listener[0] != '\0');
 
     return runs && node == g->owner ? peer : facts_rival(g, node);
 }
@@ -87,7 +87,7 @@ static bool yields_to(
         return facts->server[DECISION_NEXT] != op->node;
     }
     return (row->needs & ~op->row->needs & DECISION_OTHER) != 0 ||
-           (row->server == DECISION_OTHER_ONE && other->serving == GROUP_YES &&
+           (row->server == DECISION_OTHER_ONE && other->running == GROUP_YES &&
             !other->instance_reported && belief_find(g, op->node, GROUP_RESOURCE_STOPPING) >= 0);
 }
 
@@ -106,17 +106,17 @@ static void review_operation(struct group *g, struct group_effects *fx)
         operation_is(g, DECISION_ADOPT)) {
         return;
     }
-    if (g->hold == GROUP_HOLD_FROZEN ||
-        (g->hold == GROUP_HOLD_JOURNAL && op->step.status == GROUP_STEP_RECORDING && !starts &&
-         !same)) {
-        operation_abort(g, fx, g->hold_why);
+    if (g->blocked == GROUP_BLOCKED_FROZEN ||
+        (g->blocked == GROUP_BLOCKED_JOURNAL && op->step.status == GROUP_STEP_RECORDING &&
+         !starts && !same)) {
+        operation_abort(g, fx, g->blocked_why);
     } else if (operation_is(g, DECISION_FENCE)) {
         review_fence(g, fx, same);
     } else if (facts_paused(g) && (op->row->bars & DECISION_PAUSED) != 0) {
         operation_abort(g, fx, g->paused_why);
     } else if (g->node[op->node].shutting_down && group_is_clear(&g->node[op->node])) {
         operation_interrupt(g, fx, "the node is shutting down, and has stopped everything");
-    } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].serving == GROUP_YES) {
+    } else if (op->step.kind == GROUP_STEP_SYNC && g->node[op->node].running == GROUP_YES) {
         operation_interrupt(g, fx, "a resource has started again during the sync");
     } else if (rival != GROUP_NOBODY) {
         FORMAT_TEXT(
@@ -159,7 +159,7 @@ static enum group_move_kind find_move_kind(
                    ? GROUP_MOVE_FAILOVER
                    : GROUP_MOVE_EVICT;
     case DECISION_REPAIR:
-        return GROUP_MOVE_REMEDY;
+        return GROUP_MOVE_REMEDIATION;
     default:
         return GROUP_MOVE_NONE;
     }
@@ -168,14 +168,14 @@ static enum group_move_kind find_move_kind(
 static void count_repair(struct group *g)
 {
     struct group_node *n = &g->node[g->repair.node];
-    int i = g->repair.remedy;
+    int i = g->repair.remediation;
 
-    if (n->remedy_tries[i] == 0 ||
-        g->now_ms - n->remedy_first_ms[i] >= g->rules.remedy[i].within_ms) {
-        n->remedy_tries[i] = 0;
-        n->remedy_first_ms[i] = g->now_ms;
+    if (n->remediation_tries[i] == 0 ||
+        g->now_ms - n->remediation_first_ms[i] >= g->rules.remediation[i].within_ms) {
+        n->remediation_tries[i] = 0;
+        n->remediation_first_ms[i] = g->now_ms;
     }
-    n->remedy_tries[i]++;
+    n->remediation_tries[i]++;
 }
 
 static void begin_move(
@@ -187,7 +187,7 @@ static void begin_move(
     char why[GROUP_TEXT_MAX];
 
     SET_TEXT(why, row->why);
-    if (kind == GROUP_MOVE_REMEDY) {
+    if (kind == GROUP_MOVE_REMEDIATION) {
         SET_TEXT(why, g->repair.why);
         count_repair(g);
     } else if (kind != GROUP_MOVE_EVICT && g->owner != GROUP_NOBODY) {
@@ -197,7 +197,7 @@ static void begin_move(
             why, "%s does not serve: %s", owner->name,
             owner->shutting_down        ? "it is shutting down"
             : facts_silent(g, g->owner) ? "it does not answer pings"
-                                        : owner->serving_why);
+                                        : owner->status_why);
         if (owner->failing_ms != 0 && !owner->proven && !g->shadow) {
             node_start_failed(g, g->owner); /* The service has died soon after its start. */
         }
@@ -214,8 +214,8 @@ static void report_unexpected_instance(
     struct group *g, struct group_effects *fx, const struct decision_row *row, int node)
 {
     if (node == GROUP_NOBODY || g->shadow || g->node[node].instance_reported ||
-        !g->node[node].managed || g->node[node].serving != GROUP_YES ||
-        (row->needs & (DECISION_OTHER | DECISION_OUT)) != DECISION_OTHER) {
+        !g->node[node].managed || g->node[node].running != GROUP_YES ||
+        (row->needs & (DECISION_OTHER | DECISION_CLEAR)) != DECISION_OTHER) {
         return;
     }
     g->node[node].instance_reported = true;
@@ -233,7 +233,7 @@ static const struct decision_row *find_next_row(
     if (g->shadow && decision_acts(row) &&
         shadow_reported(
             g, g->intent.kind != GROUP_MOVE_NONE ? g->intent.kind : find_move_kind(g, row, facts),
-            facts->server[row->server], g->repair.remedy)) {
+            facts->server[row->server], g->repair.remediation)) {
         facts->set |= DECISION_BUSY;
         row = decision_take(facts->set);
     }
@@ -251,7 +251,7 @@ static bool follow_row(struct group *g, struct group_effects *fx)
     if (g->move_ended && g->repair.why == NULL) {
         return false;
     }
-    hold_review(g, fx, row, &facts);
+    blocked_review(g, fx, row, &facts);
     report_unexpected_instance(g, fx, row, facts.server[DECISION_OTHER_ONE]);
     if (!decision_acts(row)) {
         bool down =

@@ -84,5 +84,5 @@ void effects_run(
 
 void effects_look(struct group_effects *fx, int node)
 {
-    effects_append(fx, GROUP_DO_LOOK)->u.look.node = node;
+    effects_append(fx, GROUP_DO_STATUS_CHECK)->u.look.node = node;
 }

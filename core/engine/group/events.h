@@ -8,15 +8,15 @@
 /* ---- In: events ---------------------------------------------------------------------- */
 
 enum group_event_kind {
-    GROUP_EV_TICK = 0,   /* time has come that group_wake_ms named */
-    GROUP_EV_AWOKE,      /* this process stood still: what it knows is old */
-    GROUP_EV_OBSERVED,   /* a probe ended */
-    GROUP_EV_LOOKED,     /* somebody looked whether a node serves */
-    GROUP_EV_VERDICT,    /* the policy's word on a node's fitness */
-    GROUP_EV_PROPOSE,    /* the policy proposes a transition */
-    GROUP_EV_REMEDY,     /* the policy proposes a remedy */
-    GROUP_EV_RECORDED,   /* the journal has all records up to seq */
-    GROUP_EV_UNRECORDED, /* the journal could not be written */
+    GROUP_EV_TICK = 0,    /* time has come that group_wake_ms named */
+    GROUP_EV_AWOKE,       /* this process stood still: what it knows is old */
+    GROUP_EV_OBSERVED,    /* a probe ended */
+    GROUP_EV_STATUS,      /* somebody looked whether a node serves */
+    GROUP_EV_VERDICT,     /* the policy's word on a node's fitness */
+    GROUP_EV_PROPOSE,     /* the policy proposes a transition */
+    GROUP_EV_REMEDIATION, /* the policy proposes a remediation */
+    GROUP_EV_RECORDED,    /* the journal has all records up to seq */
+    GROUP_EV_UNRECORDED,  /* the journal could not be written */
     GROUP_EV_STEP_ENDED,
     GROUP_EV_POLICY_BROKEN, /* the policy can't be trusted: hold */
     GROUP_EV_OPERATOR,
@@ -36,7 +36,7 @@ enum group_event_kind {
 
 enum group_command {
     GROUP_CMD_FAILOVER = 0, /* to `node` (or GROUP_NOBODY: the best fit one) */
-    GROUP_CMD_FAILBACK,     /* to the preferred fit node */
+    GROUP_CMD_FAILBACK,     /* to the preferred healthy node */
     GROUP_CMD_PAUSE,
     GROUP_CMD_RESUME,          /* ends a pause and clears a hold */
     GROUP_CMD_CONFIRM_STOPPED, /* the operator confirms that `node` is switched off */
@@ -91,10 +91,10 @@ struct group_event {
             int64_t began_ms;                  /* when the look began */
             const struct group_status *status; /* NULL: the node did not answer */
             const char *detail;
-        } looked;
+        } status;
         struct {
             int node;
-            enum group_answer fit;
+            enum group_answer healthy;
             const char *why;
         } verdict;
         struct {
@@ -103,9 +103,9 @@ struct group_event {
             const char *why;
         } propose;
         struct {
-            int node, remedy;
+            int node, remediation;
             const char *why;
-        } remedy;
+        } remediation;
         struct {
             int64_t seq;
             const char *why; /* UNRECORDED: what failed */
@@ -123,7 +123,7 @@ struct group_event {
         struct {
             enum group_command command;
             int node;   /* or GROUP_NOBODY */
-            bool force; /* move to a node that is not fit */
+            bool force; /* move to a node that is not healthy */
             const char *by, *reason;
             int64_t until_wall_ms; /* MAINTENANCE: it ends by itself then; 0: it does not */
         } operator;
@@ -188,8 +188,8 @@ enum group_notice {
     GROUP_NOTICE_CANCELLED,      /* "cancelled": ended before the grant */
     GROUP_NOTICE_FAILED,         /* "failed": undone after the grant */
     GROUP_NOTICE_UNEXPECTED,     /* "unexpected-instance": a standby runs a resource */
-    GROUP_NOTICE_REMEDY,         /* "remediation": one begins or ends */
-    GROUP_NOTICE_HOLD,           /* "blocked": no move until somebody decides */
+    GROUP_NOTICE_REMEDIATION,    /* "remediation": one begins or ends */
+    GROUP_NOTICE_BLOCKED,        /* "blocked": no move until somebody decides */
     GROUP_NOTICE_PAUSED,         /* "paused" */
     GROUP_NOTICE_RESUMED,        /* "resumed" */
     GROUP_NOTICE_ADOPTED,        /* "adopted": start-up found the owner */
@@ -209,7 +209,7 @@ enum group_notice {
     GROUP_NOTICE_SHADOWED, /* "shadowed": what it would have done. In shadow no hook runs */
     GROUP_NOTICE_ALERT,    /* "alert": a monitoring system said something. No hook runs */
     GROUP_NOTICE_NOTED,    /* "noted": what else is in the history: a reload, a server that was
-                              confirmed out, a drill planned or taken back. No hook runs */
+                              confirmed stopped, a drill planned or taken back. No hook runs */
 };
 #define GROUP_NOTICES 23 /* that have hooks */
 
@@ -224,7 +224,7 @@ enum group_record_kind {
     GROUP_REC_MOVE_END,
     GROUP_REC_PAUSE,
     GROUP_REC_RESUME,
-    GROUP_REC_HOLD,
+    GROUP_REC_BLOCKED,
     GROUP_REC_BELIEF, /* `value`: the enum group_belief of `node`, and its belief_scope */
     GROUP_REC_NOTE,   /* anything else worth knowing at 3 a.m. */
     GROUP_REC_DRILL,  /* its name is that of a group_drill */
@@ -278,11 +278,11 @@ static inline bool group_record_is_step(const struct group_record *record)
 }
 
 enum group_effect_kind {
-    GROUP_DO_RECORD = 0, /* write it; answer RECORDED or UNRECORDED */
-    GROUP_DO_RUN,        /* run this attempt of this step; answer STEP_ENDED */
-    GROUP_DO_CANCEL,     /* its deadline passed: stop it; no answer wanted */
-    GROUP_DO_NOTICE,     /* tell `record`, which is not kept */
-    GROUP_DO_LOOK,       /* look now whether the node serves; answer LOOKED */
+    GROUP_DO_RECORD = 0,   /* write it; answer RECORDED or UNRECORDED */
+    GROUP_DO_RUN,          /* run this attempt of this step; answer STEP_ENDED */
+    GROUP_DO_CANCEL,       /* its deadline passed: stop it; no answer wanted */
+    GROUP_DO_NOTICE,       /* tell `record`, which is not kept */
+    GROUP_DO_STATUS_CHECK, /* look now whether the node serves; answer LOOKED */
 };
 
 struct group_effect {

@@ -13,7 +13,7 @@ static bool answers(const struct group *g, int node)
         if ((g->rules.probe[i].answers || g->rules.probe[i].heartbeat) &&
             health->status == GROUP_OK && health->last == GROUP_OK &&
             g->now_ms - health->seen_ms < GROUP_SILENT_MS &&
-            health->since_ms < g->node[node].serving_seen_ms - g->rules.look_deadline_ms) {
+            health->since_ms < g->node[node].running_seen_ms - g->rules.status_deadline_ms) {
             return true;
         }
     }
@@ -59,9 +59,10 @@ static bool gave_up(const struct group *g, int node)
     if (node != g->owner || n->whole) {
         return false;
     }
-    for (int i = 0; i < g->rules.n_remedies && n->failing_ms != 0; i++) {
-        if (!g->rules.remedy[i].on_any && n->remedy_tries[i] >= g->rules.remedy[i].attempts_max &&
-            g->now_ms - n->remedy_first_ms[i] < g->rules.remedy[i].within_ms) {
+    for (int i = 0; i < g->rules.n_remediations && n->failing_ms != 0; i++) {
+        if (!g->rules.remediation[i].on_any &&
+            n->remediation_tries[i] >= g->rules.remediation[i].attempts_max &&
+            g->now_ms - n->remediation_first_ms[i] < g->rules.remediation[i].within_ms) {
             return true;
         }
     }
@@ -87,14 +88,15 @@ static bool serves_unseen(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     enum group_answer own = facts_own(g, node);
 
-    return n->serving == GROUP_UNSURE && node == g->owner && !group_is_clear(n) && n->whole &&
-           answers(g, node) && (own == GROUP_YES || (own == GROUP_UNSURE && n->fit == GROUP_YES));
+    return n->running == GROUP_UNSURE && node == g->owner && !group_is_clear(n) && n->whole &&
+           answers(g, node) &&
+           (own == GROUP_YES || (own == GROUP_UNSURE && n->healthy == GROUP_YES));
 }
 
 bool facts_seen(const struct group *g, int node)
 {
     return !g->node[node].stranger &&
-           ((g->node[node].serving != GROUP_UNSURE && !facts_silent(g, node)) ||
+           ((g->node[node].running != GROUP_UNSURE && !facts_silent(g, node)) ||
             serves_unseen(g, node));
 }
 
@@ -122,7 +124,7 @@ static bool wavers(const struct group *g, int node)
         }
     }
     return n->failing_ms != 0 && g->now_ms - n->failing_ms < GROUP_LEAVE_MS &&
-           (n->serving_run <= g->rules.look_fall || n->verdict != GROUP_YES ||
+           (n->status_run <= g->rules.status_fall || n->verdict != GROUP_YES ||
             node_about_to_fail(g, node));
 }
 
@@ -149,7 +151,7 @@ static int64_t next_stop_ms(const struct group *g, int node)
     if (node != g->owner || !node_is_well(g, node)) {
         return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
     }
-    return n->stop_failed_ms + hold_backoff_ms(
+    return n->stop_failed_ms + blocked_backoff_ms(
                                    GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
                                    facts_lacks(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
 }
@@ -189,24 +191,24 @@ static void describe_server(
     bool ordered = intent->by_operator && intent->target == node, owns = node == g->owner;
     bool seen = facts_seen(g, node);
 
-    s->seen = seen && (n->listener[0] == '\0' || (!owns && n->serving == GROUP_YES));
+    s->seen = seen && (n->listener[0] == '\0' || (!owns && n->running == GROUP_YES));
     s->silent = !seen && !n->stranger;
     s->clear = group_is_clear(n);
-    s->stopped = n->serving == GROUP_NO;
+    s->stopped = n->running == GROUP_NO;
     s->serves = node_is_up(g, node) || serves_unseen(g, node);
     s->wavers = intent->kind == GROUP_MOVE_NONE && wavers(g, node);
-    s->badly = owns ? n->verdict == GROUP_NO && n->serving != GROUP_NO : n->fit != GROUP_YES;
+    s->badly = owns ? n->verdict == GROUP_NO && n->running != GROUP_NO : n->healthy != GROUP_YES;
     s->rests = !ordered && n->start_fails > 0 && g->now_ms < n->start_rest_ms;
     s->stop_rests = facts_stuck(g, node);
-    s->newcomer = n->managed && n->serving == GROUP_YES && !n->instance_reported;
+    s->newcomer = n->managed && n->running == GROUP_YES && !n->instance_reported;
     s->maintenance = n->maintenance[0] != '\0' && !owns;
     s->lacks = n->shutting_down || (!ordered && (facts_lacks(g, node) || awaits_recovery(g, node)));
     s->starting =
         g->now_ms < starting_until_ms(g, node) && !s->lacks && (!intent->by_operator || ordered);
     s->fails = n->start_fails + gave_up(g, node) + (n->forgetful && !owns);
     s->drilled = intent->fences && owns && node != intent->target;
-    s->upkeep =
-        g->repair.why != NULL && g->repair.node == node && g->rules.remedy[g->repair.remedy].on_any;
+    s->upkeep = g->repair.why != NULL && g->repair.node == node &&
+                g->rules.remediation[g->repair.remediation].on_any;
 }
 
 /* With failover="ask" a person decides on each move. The first start of all is no failover. */
@@ -228,12 +230,12 @@ static int find_waiting_target(const struct group *g)
     int rival = facts_rival(g, g->owner);
 
     if (g->owner == GROUP_NOBODY || !g->node[g->owner].managed ||
-        (g->node[g->owner].fit != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
+        (g->node[g->owner].healthy != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
         return GROUP_NOBODY;
     }
-    if (g->hold == GROUP_HOLD_ASK && facts_asks(g) && g->hold_node != g->home &&
-        g->node[g->hold_node].fit == GROUP_YES) {
-        return g->hold_node;
+    if (g->blocked == GROUP_BLOCKED_ASK && facts_asks(g) && g->blocked_node != g->home &&
+        g->node[g->blocked_node].healthy == GROUP_YES) {
+        return g->blocked_node;
     }
     return rival != GROUP_NOBODY && !facts_seen(g, rival) && !g->shadow
                ? admission_best_target(g, g->owner)
@@ -262,9 +264,9 @@ void facts_gather(const struct group *g, const struct group_intent *intent, stru
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;
     now->may_fence = g->rules.n_fences > 0 && g->now_ms >= g->fence_ms &&
                      (g->now_ms >= g->recovery_ms || intent->by_operator);
-    now->paused = facts_paused(g) || g->hold == GROUP_HOLD_JOURNAL;
-    now->unsure =
-        g->phase == GROUP_SETTLING || g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_EPOCH;
+    now->paused = facts_paused(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
+    now->unsure = g->phase == GROUP_SETTLING || g->blocked == GROUP_BLOCKED_FROZEN ||
+                  g->blocked == GROUP_BLOCKED_EPOCH;
     g->ownership->describe(g, intent, now);
     if (g->shadow) {
         shadow_describe(g, now);
@@ -286,7 +288,7 @@ int64_t facts_wake_ms(const struct group *g)
         at = sooner_ms(g, at, n->start_rest_ms);
         at = sooner_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
         at = sooner_ms(
-            g, at, n->serving == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
+            g, at, n->running == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
     }
     return at;
 }

@@ -14,9 +14,9 @@ static void make_nodes(struct group *g, const struct group_setup *setup)
 
         SET_TEXT(n->name, setup->site->node[i].name);
         n->priority = setup->site->node[i].priority;
-        group_set_way(g, i, setup->site);
-        n->state_since_ms = n->fit_since_ms = setup->now_ms;
-        FORMAT_TEXT(n->fit_why, "not judged yet");
+        group_set_endpoint(g, i, setup->site);
+        n->state_since_ms = n->health_since_ms = setup->now_ms;
+        FORMAT_TEXT(n->health_why, "not judged yet");
         FORMAT_TEXT(n->verdict_why, "not judged yet");
         n->health = memory_zeroed((size_t)g->rules.n_probes + 1, sizeof n->health[0]);
     }
@@ -67,7 +67,7 @@ struct group *group_new(const struct group_setup *setup)
     g->rules = *setup->rules;
     g->now_ms = g->born_ms = setup->now_ms;
     g->wall_ms = setup->wall_ms;
-    g->hold_node = g->forced = GROUP_NOBODY;
+    g->blocked_node = g->forced = GROUP_NOBODY;
     g->shadow = setup->shadow;
     if (g->shadow) {
         shadow_begin(g);
@@ -102,8 +102,8 @@ void group_free(struct group *group)
 static void recorded(struct group *g, struct group_effects *fx, int64_t seq)
 {
     g->recorded_seq = seq > g->recorded_seq ? seq : g->recorded_seq;
-    if (g->hold == GROUP_HOLD_JOURNAL) {
-        hold_end(g, fx, "the journal can be written again");
+    if (g->blocked == GROUP_BLOCKED_JOURNAL) {
+        blocked_end(g, fx, "the journal can be written again");
     }
 }
 
@@ -111,7 +111,7 @@ static void take_verdict(struct group *g, const struct group_event *ev)
 {
     struct group_node *n = &g->node[ev->u.verdict.node];
 
-    n->verdict = ev->u.verdict.fit;
+    n->verdict = ev->u.verdict.healthy;
     SET_TEXT(n->verdict_why, ev->u.verdict.why);
     node_judge(g, ev->u.verdict.node);
 }
@@ -157,11 +157,11 @@ static enum baton_err take_event(
             node_observed(g, fx, ev);
         }
         break;
-    case GROUP_EV_LOOKED:
-        if (g->node[ev->u.looked.node].managed) {
+    case GROUP_EV_STATUS:
+        if (g->node[ev->u.status.node].managed) {
             belief_read_status(
-                g, fx, ev->u.looked.node, ev->u.looked.status, ev->u.looked.began_ms,
-                ev->u.looked.detail);
+                g, fx, ev->u.status.node, ev->u.status.status, ev->u.status.began_ms,
+                ev->u.status.detail);
         }
         break;
     case GROUP_EV_VERDICT:
@@ -171,21 +171,21 @@ static enum baton_err take_event(
         break;
     case GROUP_EV_PROPOSE:
         return commands_propose(g, fx, ev, error);
-    case GROUP_EV_REMEDY:
-        return commands_remedy(g, ev, error);
+    case GROUP_EV_REMEDIATION:
+        return commands_remediation(g, ev, error);
     case GROUP_EV_RECORDED:
         recorded(g, fx, ev->u.recorded.seq);
         break;
     case GROUP_EV_UNRECORDED:
-        hold_begin(
-            g, fx, GROUP_HOLD_JOURNAL, GROUP_NOBODY,
+        blocked_begin(
+            g, fx, GROUP_BLOCKED_JOURNAL, GROUP_NOBODY,
             "the journal can't be written, so nothing is moved: %s", ev->u.recorded.why);
         break;
     case GROUP_EV_STEP_ENDED:
         step_ended(g, fx, ev);
         break;
     case GROUP_EV_POLICY_BROKEN:
-        hold_begin(g, fx, GROUP_HOLD_POLICY, GROUP_NOBODY, "%s", ev->u.policy_broken.why);
+        blocked_begin(g, fx, GROUP_BLOCKED_POLICY, GROUP_NOBODY, "%s", ev->u.policy_broken.why);
         break;
     case GROUP_EV_OPERATOR:
         return commands_operator(g, fx, ev, error);
@@ -235,7 +235,7 @@ static void follow_state(struct group *g, struct group_effects *fx)
     alert_review(g, fx);
     maintenance_follow_clock(g, fx);
     g->ownership->follow(g, fx);
-    if (g->phase == GROUP_SETTLING && g->hold != GROUP_HOLD_EPOCH &&
+    if (g->phase == GROUP_SETTLING && g->blocked != GROUP_BLOCKED_EPOCH &&
         g->ownership->is_settled(g, fx)) {
         g->phase = GROUP_RUNNING;
         intent_resume(g, fx);
@@ -266,7 +266,7 @@ enum baton_err group_step(
     }
     if (group->rules_new) {
         group->rules_new = false;
-        hold_end(group, effects, "another policy was loaded");
+        blocked_end(group, effects, "another policy was loaded");
     }
     group->move_ended = false;
     err = take_event(group, event, effects, error);

@@ -3,7 +3,7 @@
  * `group_step` takes one event with the time in it, changes the group and fills a list
  * of effects. It makes no system call, reads no clock and keeps no pointer that it was
  * given. C decides here what is legal: who may own the group, in which order a handover
- * goes, what counts as confirmed out. When a move is wise is the policy's business; its
+ * goes, what counts as confirmed stopped. When a move is wise is the policy's business; its
  * proposals come in as GROUP_EV_PROPOSE and are carried out or refused with a reason.
  *
  *   evidence -> belief -> facts -> table -> operation -> effects
@@ -91,7 +91,7 @@ bool group_serves_by_consent(const struct group *group);
 bool group_serves_here(const struct group *group, int64_t now_ms);
 
 /* Take the endpoint and the token directory of a node from the site of a reload. */
-void group_set_way(struct group *group, int node, const struct site *site);
+void group_set_endpoint(struct group *group, int node, const struct site *site);
 
 /* BATON_REFUSED while an operation is under way. */
 enum baton_err group_may_reload(const struct group *group, struct baton_error *error);
@@ -110,10 +110,10 @@ enum baton_err group_may(
  * it. */
 const struct decision_row *group_decision(const struct group *group);
 
-/* Is it worth asking the policy for `remedy` on `node`? BATON_REFUSED says why not. The decision
- * table may still refuse it. */
-enum baton_err group_may_remedy(
-    const struct group *group, int node, int remedy, struct baton_error *error);
+/* Is it worth asking the policy for `remediation` on `node`? BATON_REFUSED says why not. The
+ * decision table may still refuse it. */
+enum baton_err group_may_remediation(
+    const struct group *group, int node, int remediation, struct baton_error *error);
 
 /* Does an alarm from outside want that `node` takes over, by FSM_PROMOTE or FSM_RECLAIM? Only where
  * the policy's rules let alarms want anything. */
@@ -189,7 +189,7 @@ const char *group_step_status_name(enum group_step_status status);
 const char *group_resource_state_name(enum group_resource_state state);
 const char *group_outcome_name(enum group_outcome outcome);
 const char *group_answer_name(enum group_answer answer);
-const char *group_hold_name(enum group_hold hold);
+const char *group_blocked_name(enum group_blocked blocked);
 const char *group_notice_name(enum group_notice notice);
 const char *group_record_name(enum group_record_kind kind);
 /* False: no record is called so. */

@@ -126,7 +126,7 @@ void node_adopted(struct group *g, struct group_effects *fx, int node, const cha
 void node_forget_failures(struct group *g, int node);
 void node_ask_anew(struct group *g, int node);
 void node_forget(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms);
+void node_forget_starting(struct group *g, int node, bool all, int64_t health_ms);
 void node_observed(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void node_answered(struct group *g, int node, int64_t requested_ms);
 void node_start_failed(struct group *g, int node);
@@ -199,7 +199,7 @@ void operation_continue(struct group *g, struct group_effects *fx, enum group_ou
 void operation_interrupt(struct group *g, struct group_effects *fx, const char *why);
 /* Ends the operation and the intent. Nothing is undone. */
 void operation_abort(struct group *g, struct group_effects *fx, const char *why);
-bool operation_is(const struct group *g, enum decision_order order);
+bool operation_is(const struct group *g, enum decision_operation order);
 bool operation_is_on(const struct group *g, int node);
 /* Is no operation under way, or only one that gives way to any other? */
 bool operation_gives_way(const struct group *g);
@@ -225,18 +225,18 @@ int move_show_step(struct group *g, bool is_new);
 void move_end(struct group *g, struct group_effects *fx, bool done, const char *why);
 
 /* hold.c */
-void hold_begin(
-    struct group *g, struct group_effects *fx, enum group_hold hold, int node, const char *format,
-    ...) __attribute__((format(printf, 5, 6)));
+void blocked_begin(
+    struct group *g, struct group_effects *fx, enum group_blocked blocked, int node,
+    const char *format, ...) __attribute__((format(printf, 5, 6)));
 /* Begins and ends the holds that wait for a node or a person, as `row` requires. */
-void hold_review(
+void blocked_review(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts);
-bool hold_is_fault(enum group_hold hold);
-void hold_until_yes(struct group *g, struct group_effects *fx, int node);
-void hold_end(struct group *g, struct group_effects *fx, const char *why);
-int64_t hold_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
-void hold_count_move(struct group *g); /* an unplanned one, now */
+bool blocked_is_fault(enum group_blocked blocked);
+void blocked_until_approved(struct group *g, struct group_effects *fx, int node);
+void blocked_end(struct group *g, struct group_effects *fx, const char *why);
+int64_t blocked_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
+void blocked_count_move(struct group *g); /* an unplanned one, now */
 
 /* admission.c */
 int admission_best_target(const struct group *g, int except);
@@ -251,7 +251,7 @@ enum baton_err admit_state(const struct group *g, bool by_operator, struct baton
 enum baton_err commands_propose(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
-enum baton_err commands_remedy(
+enum baton_err commands_remediation(
     struct group *g, const struct group_event *ev, struct baton_error *error);
 enum baton_err commands_operator(
     struct group *g, struct group_effects *fx, const struct group_event *ev,

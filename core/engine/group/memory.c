@@ -62,9 +62,9 @@ static void note(struct group_memory *memory, const struct group_record *record,
         memory->forced = false;
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_HAS_TOKEN) == 0) {
         memory->has_token[record->node] = true;
-        memory->token_way[record->node] = (uint32_t)record->value[0];
+        memory->token_endpoint[record->node] = (uint32_t)record->value[0];
         memory->token_directory[record->node] = (uint32_t)record->value[1];
-    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_OUT) == 0) {
+    } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_CONFIRMED) == 0) {
         memory->has_token[record->node] = false;
     } else if (record->node != GROUP_NOBODY) {
         note_maintenance(memory, record, wall_ms);
@@ -131,7 +131,7 @@ void group_memory_take(
     }
     switch (record->kind) {
     case GROUP_REC_MOVE_BEGIN:
-        /* A restore, remedy or eviction that was cut off is decided anew from what is seen. */
+        /* A restore, remediation or eviction that was cut off is decided anew from what is seen. */
         if (group_is_handover((enum group_move_kind)record->move_kind)) {
             memory->open = (struct group_open_move){record->move_kind, record->move_id,
                                                     record->node, record->value[0] == 1};

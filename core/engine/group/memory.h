@@ -9,14 +9,14 @@
 #include "engine/group/group.h"
 
 #define GROUP_NOTE_MOVES       "moves-allowed" /* an operator resumed: those before do not count */
-#define GROUP_NOTE_FORCED      "forced" /* an operator chose that node, though it was not fit */
+#define GROUP_NOTE_FORCED      "forced" /* an operator chose that node, though it was not healthy */
 #define GROUP_NOTE_FREE        "forced-over"       /* that choice no longer counts */
 #define GROUP_NOTE_MAINTENANCE "maintenance"       /* somebody works on that node */
 #define GROUP_NOTE_LEAVING     "maintenance-asked" /* it begins when another node serves */
 #define GROUP_NOTE_MAINTAINED  "maintenance-end"   /* the maintenance of that node has ended */
-#define GROUP_NOTE_HOLD_OVER   "hold-over"         /* nothing holds the group any more */
+#define GROUP_NOTE_UNBLOCKED   "unblocked"         /* nothing holds the group any more */
 #define GROUP_NOTE_HAS_TOKEN   "told"              /* that node remembers an epoch from now on */
-#define GROUP_NOTE_OUT         "confirm-out" /* an operator confirmed that it is switched off */
+#define GROUP_NOTE_CONFIRMED   "confirm-stopped" /* an operator confirmed that it is switched off */
 
 #define GROUP_NOTE_UNTIL       "maintenance-until"    /* it ends by itself at a given time */
 #define GROUP_NOTE_REMINDED    "maintenance-reminder" /* people were told that it still lasts */

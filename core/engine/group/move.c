@@ -19,7 +19,7 @@ void move_init(struct group *g, enum group_move_kind kind, int target, const cha
                                   .id = g->move_id,
                                   .from = handover && g->owner != target ? g->owner : GROUP_NOBODY,
                                   .target = target,
-                                  .remedy = g->repair.remedy,
+                                  .remediation = g->repair.remediation,
                                   .granted = handover && g->owner == target,
                                   .by_operator = g->intent.by_operator,
                                   .began_ms = g->now_ms,
@@ -42,8 +42,9 @@ static struct group_record *record_move(
 
 static const char *move_title(const struct group *g)
 {
-    return g->move.kind == GROUP_MOVE_REMEDY ? g->rules.remedy[g->move.remedy].action.name
-                                             : group_move_name(g->move.kind);
+    return g->move.kind == GROUP_MOVE_REMEDIATION
+               ? g->rules.remediation[g->move.remediation].action.name
+               : group_move_name(g->move.kind);
 }
 
 void move_begin(
@@ -68,7 +69,7 @@ void move_begin(
             group_node_name(g, target), why);
     } else {
         effects_notice(
-            fx, GROUP_NOTICE_REMEDY, target, "%s on %s begins: %s", move_title(g),
+            fx, GROUP_NOTICE_REMEDIATION, target, "%s on %s begins: %s", move_title(g),
             group_node_name(g, target), why);
     }
 }
@@ -95,7 +96,7 @@ static void announce_end(
     if (!group_is_handover(move->kind)) {
         if (move->kind != GROUP_MOVE_EVICT) {
             effects_notice(
-                fx, GROUP_NOTICE_REMEDY, move->target, done ? "%s: %s" : "%s failed: %s",
+                fx, GROUP_NOTICE_REMEDIATION, move->target, done ? "%s: %s" : "%s failed: %s",
                 done ? target : move_title(g), why);
         }
     } else if (!done) {

@@ -11,7 +11,7 @@ const char *group_move_name(enum group_move_kind kind)
     static const char *const names[] = {
         [GROUP_MOVE_NONE] = "none",         [GROUP_MOVE_FAILOVER] = "failover",
         [GROUP_MOVE_FAILBACK] = "failback", [GROUP_MOVE_MANUAL] = "move",
-        [GROUP_MOVE_RESTORE] = "restore",   [GROUP_MOVE_REMEDY] = "remedy",
+        [GROUP_MOVE_RESTORE] = "restore",   [GROUP_MOVE_REMEDIATION] = "remediation",
         [GROUP_MOVE_EVICT] = "evict",       [GROUP_MOVE_START] = "start",
     };
 
@@ -39,7 +39,7 @@ const char *group_step_name(enum group_step_kind kind)
         [GROUP_STEP_START] = "start",
         [GROUP_STEP_KILL] = "kill",
         [GROUP_STEP_SYNC] = "sync",
-        [GROUP_STEP_REMEDY] = "remedy",
+        [GROUP_STEP_REMEDIATION] = "remediation",
         [GROUP_STEP_RELEASE] = "release",
         [GROUP_STEP_POWER] = "is it off",
         [GROUP_STEP_PREPARE] = "prepare",
@@ -62,7 +62,7 @@ const char *group_step_subject(const struct group *group, enum group_step_kind k
     if (kind == GROUP_STEP_POWER || kind == GROUP_STEP_FENCE) {
         return group->rules.fence[action].name;
     }
-    return kind == GROUP_STEP_REMEDY ? group->rules.remedy[action].action.name : "";
+    return kind == GROUP_STEP_REMEDIATION ? group->rules.remediation[action].action.name : "";
 }
 
 const char *group_step_words(
@@ -115,20 +115,20 @@ const char *group_answer_name(enum group_answer answer)
     return NAME(names, answer);
 }
 
-const char *group_hold_name(enum group_hold hold)
+const char *group_blocked_name(enum group_blocked blocked)
 {
     static const char *const names[] = {
-        [GROUP_HOLD_NONE] = "none",
-        [GROUP_HOLD_TWO_SERVE] = "two-serve",
-        [GROUP_HOLD_UNCONFIRMED] = "unconfirmed",
-        [GROUP_HOLD_POLICY] = "policy",
-        [GROUP_HOLD_JOURNAL] = "journal",
-        [GROUP_HOLD_FROZEN] = "frozen",
-        [GROUP_HOLD_EPOCH] = "epoch",
-        [GROUP_HOLD_ASK] = "ask",
+        [GROUP_BLOCKED_NONE] = "none",
+        [GROUP_BLOCKED_SPLIT_BRAIN] = "split-brain",
+        [GROUP_BLOCKED_UNCONFIRMED] = "unconfirmed",
+        [GROUP_BLOCKED_POLICY] = "policy",
+        [GROUP_BLOCKED_JOURNAL] = "journal",
+        [GROUP_BLOCKED_FROZEN] = "frozen",
+        [GROUP_BLOCKED_EPOCH] = "epoch",
+        [GROUP_BLOCKED_ASK] = "ask",
     };
 
-    return NAME(names, hold);
+    return NAME(names, blocked);
 }
 
 const char *group_notice_name(enum group_notice notice)
@@ -141,8 +141,8 @@ const char *group_notice_name(enum group_notice notice)
         [GROUP_NOTICE_CANCELLED] = "cancelled",
         [GROUP_NOTICE_FAILED] = "failed",
         [GROUP_NOTICE_UNEXPECTED] = "unexpected-instance",
-        [GROUP_NOTICE_REMEDY] = "remediation",
-        [GROUP_NOTICE_HOLD] = "blocked",
+        [GROUP_NOTICE_REMEDIATION] = "remediation",
+        [GROUP_NOTICE_BLOCKED] = "blocked",
         [GROUP_NOTICE_PAUSED] = "paused",
         [GROUP_NOTICE_RESUMED] = "resumed",
         [GROUP_NOTICE_ADOPTED] = "adopted",
@@ -172,7 +172,7 @@ const char *group_record_name(enum group_record_kind kind)
         [GROUP_REC_STEP_BEGIN] = "step-begin", [GROUP_REC_STEP_END] = "step-end",
         [GROUP_REC_GRANT] = "grant",           [GROUP_REC_RELEASE] = "release",
         [GROUP_REC_MOVE_END] = "plan-end",     [GROUP_REC_PAUSE] = "pause",
-        [GROUP_REC_RESUME] = "resume",         [GROUP_REC_HOLD] = "blocked",
+        [GROUP_REC_RESUME] = "resume",         [GROUP_REC_BLOCKED] = "blocked",
         [GROUP_REC_BELIEF] = "belief",         [GROUP_REC_NOTE] = "note",
         [GROUP_REC_DRILL] = "drill",
     };

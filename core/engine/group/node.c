@@ -12,12 +12,12 @@ unsigned node_facts(const struct group *g, int node)
     const struct group_node *n = &g->node[node];
     unsigned facts = 0;
 
-    facts |= g->owner == node ? FSM_HOLDS : 0;
-    facts |= group_is_clear(n) ? FSM_OUT : 0;
+    facts |= g->owner == node ? FSM_OWNS_GROUP : 0;
+    facts |= group_is_clear(n) ? FSM_CLEAR : 0;
     facts |= node_is_up(g, node) ? FSM_VERIFIED : 0;
     if (g->owner != GROUP_NOBODY && g->owner != node) {
         facts |= n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
-        facts |= g->node[g->owner].serving != GROUP_UNSURE ? FSM_REACHABLE : 0;
+        facts |= g->node[g->owner].running != GROUP_UNSURE ? FSM_REACHABLE : 0;
     }
     return facts;
 }
@@ -147,16 +147,16 @@ void node_forget(struct group *g, struct group_effects *fx, int node, const char
 
 /* The start is over. Probes of what the owner serves have been made since the grant: those that
  * failed said no more than "not started yet", and so did a verdict that rests on them. `all`: it
- * was the owner before, and any probe may have failed for that. What had failed by `fit_ms`, when
- * it was fit all the same, is what a standby need not have; what fails since is news. */
-void node_forget_starting(struct group *g, int node, bool all, int64_t fit_ms)
+ * was the owner before, and any probe may have failed for that. What had failed by `health_ms`,
+ * when it was healthy all the same, is what a standby need not have; what fails since is news. */
+void node_forget_starting(struct group *g, int node, bool all, int64_t health_ms)
 {
     struct group_node *n = &g->node[node];
     bool any = false;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &n->health[i];
-        bool tolerated = health->status == GROUP_FAIL && health->since_ms <= fit_ms;
+        bool tolerated = health->status == GROUP_FAIL && health->since_ms <= health_ms;
 
         if (all || tolerated || g->rules.probe[i].on == GROUP_ON_OWNER) {
             any |= ask_anew(g, node, i);
@@ -265,10 +265,10 @@ void node_start_failed(struct group *g, int node)
 /* The restarts of systemd or Windows in a crash loop count as Baton's own. */
 void node_use_up_restarts(struct group *g, int node)
 {
-    for (int i = 0; i < g->rules.n_remedies; i++) {
-        if (g->rules.remedy[i].restarts) {
-            g->node[node].remedy_tries[i] = g->rules.remedy[i].attempts_max;
-            g->node[node].remedy_first_ms[i] = g->now_ms;
+    for (int i = 0; i < g->rules.n_remediations; i++) {
+        if (g->rules.remediation[i].restarts) {
+            g->node[node].remediation_tries[i] = g->rules.remediation[i].attempts_max;
+            g->node[node].remediation_first_ms[i] = g->now_ms;
         }
     }
     node_start_failed(g, node);
@@ -277,7 +277,7 @@ void node_use_up_restarts(struct group *g, int node)
 /* The last status shows all resources as up. */
 bool node_is_up(const struct group *g, int node)
 {
-    return g->node[node].serving == GROUP_YES && g->node[node].whole;
+    return g->node[node].running == GROUP_YES && g->node[node].whole;
 }
 
 /* Clients get an answer from the node, as far as Baton can see. */
@@ -291,17 +291,17 @@ int64_t node_unseen_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return n->serving_seen_ms > 0 ? n->serving_since_ms : g->born_ms;
+    return n->running_seen_ms > 0 ? n->status_since_ms : g->born_ms;
 }
 
 const char *node_unseen_why(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (n->serving != GROUP_UNSURE && (n->listener[0] != '\0' || n->stop_fails > 0)) {
+    if (n->running != GROUP_UNSURE && (n->listener[0] != '\0' || n->stop_fails > 0)) {
         return n->listener[0] != '\0' ? n->listener : n->stop_error;
     }
-    return n->serving_why[0] != '\0' ? n->serving_why : "no answer yet";
+    return n->status_why[0] != '\0' ? n->status_why : "no answer yet";
 }
 
 /* The node has answered a status check, at some time after `requested_ms`: the check may have gone
@@ -310,7 +310,7 @@ void node_answered(struct group *g, int node, int64_t requested_ms)
 {
     struct group_node *n = &g->node[node];
 
-    if (n->serving == GROUP_UNSURE) {
+    if (n->running == GROUP_UNSURE) {
         return;
     }
     group_heard(g, node, requested_ms);
@@ -322,7 +322,7 @@ void node_answered(struct group *g, int node, int64_t requested_ms)
     }
     n->abandoned = false;
     if (g->owner == node && node_is_well(g, node) &&
-        g->now_ms - n->serving_since_ms >= GROUP_KEEP_MS) {
+        g->now_ms - n->status_since_ms >= GROUP_KEEP_MS) {
         n->proven = true;
         n->given_up = false;
         n->start_fails = n->start_timeouts = 0;
@@ -334,7 +334,7 @@ void node_answered(struct group *g, int node, int64_t requested_ms)
  * that has to fail a hundred times says nothing in a moment, so it has so long and no longer. */
 bool node_about_to_fail(const struct group *g, int node)
 {
-    if (g->now_ms - g->node[node].serving_since_ms >= GROUP_LEAVE_MS) {
+    if (g->now_ms - g->node[node].status_since_ms >= GROUP_LEAVE_MS) {
         return false;
     }
     for (int i = 0; i < g->rules.n_probes; i++) {
@@ -353,17 +353,17 @@ static bool is_down(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    return g->phase == GROUP_RUNNING && n->serving != GROUP_UNSURE && !n->whole &&
+    return g->phase == GROUP_RUNNING && n->running != GROUP_UNSURE && !n->whole &&
            !intent_involves(g, node) &&
            (n->failing_ms == 0 ||
-            (n->serving_run >= g->rules.look_fall && !node_about_to_fail(g, node)));
+            (n->status_run >= g->rules.status_fall && !node_about_to_fail(g, node)));
 }
 
 /* The policy judges probes; that an owner must serve is C's own rule. */
 void node_judge(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
-    enum group_answer fit = n->verdict;
+    enum group_answer healthy = n->verdict;
     const char *barred = n->maintenance[0] != '\0' ? n->maintenance
                          : n->stranger             ? fencing_token_stranger
                                                    : n->barred;
@@ -373,18 +373,18 @@ void node_judge(struct group *g, int node)
         return;
     }
     SET_TEXT(why, n->verdict_why);
-    if (g->owner == node && fit != GROUP_NO && is_down(g, node)) {
-        fit = GROUP_NO;
-        FORMAT_TEXT(why, "it owns the group but does not serve: %s", n->serving_why);
+    if (g->owner == node && healthy != GROUP_NO && is_down(g, node)) {
+        healthy = GROUP_NO;
+        FORMAT_TEXT(why, "it owns the group but does not serve: %s", n->status_why);
     } else if (g->owner != node && barred != NULL) {
-        fit = GROUP_NO;
+        healthy = GROUP_NO;
         SET_TEXT(why, barred);
     }
-    if (fit != n->fit) {
-        n->fit = fit;
-        n->fit_since_ms = g->now_ms;
+    if (healthy != n->healthy) {
+        n->healthy = healthy;
+        n->health_since_ms = g->now_ms;
     }
-    SET_TEXT(n->fit_why, why);
+    SET_TEXT(n->health_why, why);
 }
 
 static void follow_owner(struct group *g, struct group_effects *fx, int node)
@@ -395,12 +395,12 @@ static void follow_owner(struct group *g, struct group_effects *fx, int node)
         node_adopted(
             g, fx, node, node_is_up(g, node) ? "it serves, as recorded" : "the record names it");
     }
-    if (n->state == FSM_ACTIVE && n->fit == GROUP_NO) {
-        node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
+    if (n->state == FSM_ACTIVE && n->healthy == GROUP_NO) {
+        node_transit(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
     } else if (
-        n->state == FSM_DEGRADED && n->fit == GROUP_YES && node_is_up(g, node) &&
+        n->state == FSM_DEGRADED && n->healthy == GROUP_YES && node_is_up(g, node) &&
         !operation_is_on(g, node)) {
-        node_transit(g, fx, node, FSM_RECOVERED, 0, n->fit_why);
+        node_transit(g, fx, node, FSM_RECOVERED, 0, n->health_why);
     }
 }
 
@@ -408,10 +408,10 @@ static void follow_other(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
-    if (n->state != FSM_STANDBY && n->fit == GROUP_YES && n->serving == GROUP_NO) {
-        node_transit(g, fx, node, FSM_FIT, 0, n->fit_why);
-    } else if (n->state != FSM_DEGRADED && n->fit == GROUP_NO) {
-        node_transit(g, fx, node, FSM_UNFIT, 0, n->fit_why);
+    if (n->state != FSM_STANDBY && n->healthy == GROUP_YES && n->running == GROUP_NO) {
+        node_transit(g, fx, node, FSM_HEALTHY, 0, n->health_why);
+    } else if (n->state != FSM_DEGRADED && n->healthy == GROUP_NO) {
+        node_transit(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
     }
 }
 

@@ -13,7 +13,7 @@
 
 #include <assert.h>
 
-bool operation_is(const struct group *g, enum decision_order order)
+bool operation_is(const struct group *g, enum decision_operation order)
 {
     return g->operation.row != NULL && g->operation.row->order == order;
 }
@@ -89,7 +89,7 @@ static int find_broken(const struct group *g)
 static void add_starts(struct group *g)
 {
     struct group_operation *op = &g->operation;
-    bool runs = g->node[op->node].serving == GROUP_YES;
+    bool runs = g->node[op->node].running == GROUP_YES;
     int broken = runs && !facts_stuck(g, op->node) ? find_broken(g) : g->rules.n_resources;
 
     add_stops(g, broken);
@@ -185,8 +185,9 @@ void operation_begin(
                                    .began_ms = g->now_ms,
                                    .kill_after_ms = g->kill_after_ms};
     if (g->rules.self_fence > 0 && !g->shadow &&
-        (row->order == DECISION_START || (row->order == DECISION_REPAIR && node == g->owner &&
-                                          !g->rules.remedy[g->repair.remedy].requirement))) {
+        (row->order == DECISION_START ||
+         (row->order == DECISION_REPAIR && node == g->owner &&
+          !g->rules.remediation[g->repair.remediation].requirement))) {
         add_step(op, GROUP_STEP_ARM, node, 0);
     }
     switch (row->order) {
@@ -202,10 +203,12 @@ void operation_begin(
         }
         break;
     case DECISION_REPAIR:
-        op->start_ms = g->rules.remedy[g->repair.remedy].action.deadline_ms;
+        op->start_ms = g->rules.remediation[g->repair.remediation].action.deadline_ms;
         add_step(
-            op, g->rules.remedy[g->repair.remedy].restarts ? GROUP_STEP_STATUS : GROUP_STEP_REMEDY,
-            node, g->repair.remedy);
+            op,
+            g->rules.remediation[g->repair.remediation].restarts ? GROUP_STEP_STATUS
+                                                                 : GROUP_STEP_REMEDIATION,
+            node, g->repair.remediation);
         break;
     case DECISION_FENCE:
         add_fences(g, facts->server[DECISION_NEXT]);
@@ -292,10 +295,10 @@ static void end_unanswered_stop(struct group *g, struct group_effects *fx, const
 static void fail_fence(struct group *g, struct group_effects *fx, const char *why)
 {
     if (g->fence_fails++ == 0 && !g->shadow) {
-        effects_notice(fx, GROUP_NOTICE_HOLD, g->operation.node, "no fence worked: %s", why);
+        effects_notice(fx, GROUP_NOTICE_BLOCKED, g->operation.node, "no fence worked: %s", why);
     }
     g->fence_ms =
-        g->now_ms + hold_backoff_ms(GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
+        g->now_ms + blocked_backoff_ms(GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
     end_operation(g, fx, false, why);
 }
 
@@ -319,8 +322,8 @@ static void finish_operation(struct group *g, struct group_effects *fx, const ch
                 g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
         }
         end_operation(g, fx, true, last);
-    } else if (n->serving == GROUP_YES) {
-        fail_stop(g, fx, n->serving_why);
+    } else if (n->running == GROUP_YES) {
+        fail_stop(g, fx, n->status_why);
     } else if (n->listener[0] != '\0' || n->stranger || fencing_token_pending(g, op->node)) {
         end_operation(g, fx, false, node_unseen_why(g, op->node));
     } else {
@@ -386,12 +389,12 @@ static void continue_status(struct group *g, struct group_effects *fx, const cha
         return;
     }
     if (operation_is(g, DECISION_STOP)) {
-        if (n->serving == GROUP_UNSURE) {
+        if (n->running == GROUP_UNSURE) {
             end_unanswered_stop(g, fx, why);
-        } else if (n->serving == GROUP_NO && n->has_share) {
+        } else if (n->running == GROUP_NO && n->has_share) {
             add_step(op, GROUP_STEP_SYNC, op->node, 0);
         }
-    } else if (n->serving == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
+    } else if (n->running == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
         end_operation(g, fx, false, why);
     } else {
         add_repair(g);
@@ -419,10 +422,10 @@ static void check_drilled_node(struct group *g, struct group_effects *fx, const 
     const struct group_node *n = &g->node[g->operation.node];
     char text[GROUP_TEXT_MAX];
 
-    if (n->serving == GROUP_YES) {
+    if (n->running == GROUP_YES) {
         FORMAT_TEXT(text, "the fence has reported success, but %s still runs the service", n->name);
         fail_operation(g, fx, text);
-    } else if (n->serving == GROUP_NO) {
+    } else if (n->running == GROUP_NO) {
         g->intent.fences = false;
         end_operation(g, fx, true, why);
     } else {

@@ -78,12 +78,12 @@ enum baton_err group_set_rules(
         memory_free(n->health);
         n->health = health;
         belief_change_resources(group, i, rules);
-        memset(n->remedy_tries, 0, sizeof n->remedy_tries);
+        memset(n->remediation_tries, 0, sizeof n->remediation_tries);
     }
     override_keep(group, rules);
     group->rules = *rules;
     rules_make_steps(group);
     rules_rest_probes(group);
-    group->rules_new = group->hold == GROUP_HOLD_POLICY;
+    group->rules_new = group->blocked == GROUP_BLOCKED_POLICY;
     return BATON_OK;
 }

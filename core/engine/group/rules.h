@@ -61,7 +61,7 @@ struct group_action_rules {
     bool clients_only;   /* a fence level that can't end the writes of a silent node */
 };
 
-struct group_remedy_rules {
+struct group_remediation_rules {
     struct group_action_rules action;
     int attempts_max; /* within `within_ms`; then the policy may give the owner up */
     int64_t within_ms;
@@ -89,17 +89,17 @@ struct group_rules {
     int start_attempts; /* of a start that fails at once; at least 1 */
     int n_fences;
     struct group_action_rules fence[GROUP_ACTIONS_MAX]; /* the levels, in their order */
-    int n_remedies;
-    struct group_remedy_rules remedy[GROUP_ACTIONS_MAX];
+    int n_remediations;
+    struct group_remediation_rules remediation[GROUP_ACTIONS_MAX];
     int self_fence;    /* the level, from 1, that waits for the lease of a watcher; 0: none */
     int drill_fence;   /* the first level, from 1, that resets or switches off a node; 0: none */
     bool stateless;    /* only addresses move, and there is no share: nothing has to recover */
     bool ask;          /* failover="ask" in the configuration */
     int64_t settle_ms; /* after start-up, before anything is started */
-    int64_t look_deadline_ms; /* for one fresh look at whether a node serves */
-    int look_fall;            /* so many looks in a row before an owner "does not serve" */
-    bool alert_failover;      /* an alarm from outside wants a failover; else it is only noted */
-    bool alert_failback;      /* an all-clear wants a failback; else it is only noted */
+    int64_t status_deadline_ms; /* for one fresh look at whether a node serves */
+    int status_fall;            /* so many looks in a row before an owner "does not serve" */
+    bool alert_failover;        /* an alarm from outside wants a failover; else it is only noted */
+    bool alert_failback;        /* an all-clear wants a failback; else it is only noted */
 };
 
 /* What is kept of drills: planned moves there and back (core/engine/controller/drill.c). */
@@ -172,7 +172,7 @@ struct group_memory {
     bool released;  /* nobody was granted the baton since `released_node` gave it up */
     int released_node;
     int64_t granted_wall_ms;
-    bool forced; /* an operator chose `forced_node` although it was not fit: override.c */
+    bool forced; /* an operator chose `forced_node` although it was not healthy: override.c */
     int forced_node;
     bool paused;
     char paused_why[GROUP_TEXT_MAX]; /* "" if it is not known */
@@ -187,7 +187,8 @@ struct group_memory {
     bool leaving[GROUP_NODES_MAX];                     /* that maintenance has not begun yet */
     struct group_maintenance_wall maintenance_wall[GROUP_NODES_MAX];
     bool has_token[GROUP_NODES_MAX];
-    uint32_t token_way[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
+    uint32_t
+        token_endpoint[GROUP_NODES_MAX]; /* by which way it was told: see struct group_node_rules */
     uint32_t token_directory[GROUP_NODES_MAX]; /* where it keeps the token: see struct site */
     int64_t
         alert_wall_ms[GROUP_NODES_MAX + 1]; /* of the alarm that stands; the last: of the service */

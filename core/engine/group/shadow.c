@@ -1,6 +1,6 @@
 /* In shadow: something else moves the service, and this group only says what it would do.
  *
- * It decides as any other: the policy's proposals, remedies, rogues and an owner that does not
+ * It decides as any other: the policy's proposals, remediations, rogues and an owner that does not
  * serve become moves, whose steps are run as far as they only look. The first one that
  * would change anything is answered "shadowed", and there the move ends; a grant is left out
  * in the same way. What would have been is told once, and again only when what is seen has
@@ -28,7 +28,7 @@ static unsigned bit_of(enum group_move_kind kind)
 void shadow_forget(struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        g->node[i].would_moves = g->node[i].would_remedies = 0;
+        g->node[i].would_moves = g->node[i].would_remediations = 0;
     }
 }
 
@@ -44,12 +44,12 @@ void shadow_review(struct group *g)
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
-        if (n->fit != GROUP_UNSURE && n->fit != n->would_fit) {
-            n->would_fit = n->fit;
+        if (n->healthy != GROUP_UNSURE && n->healthy != n->would_fit) {
+            n->would_fit = n->healthy;
             changed = true;
         }
-        if (n->serving != GROUP_UNSURE && n->serving != n->would_serving) {
-            n->would_serving = n->serving;
+        if (n->running != GROUP_UNSURE && n->running != n->would_serving) {
+            n->would_serving = n->running;
             n->would_moves &= ~(bit_of(GROUP_MOVE_EVICT) | bit_of(GROUP_MOVE_RESTORE));
         }
     }
@@ -66,8 +66,8 @@ bool shadow_reported(const struct group *g, enum group_move_kind kind, int node,
     const struct group_node *n = &g->node[node];
     unsigned plans = 0;
 
-    if (kind == GROUP_MOVE_REMEDY) {
-        return (n->would_remedies & (1u << (unsigned)action)) != 0;
+    if (kind == GROUP_MOVE_REMEDIATION) {
+        return (n->would_remediations & (1u << (unsigned)action)) != 0;
     }
     for (int i = 0; i < g->n_nodes && group_is_handover(kind); i++) {
         plans |= g->node[i].would_moves;
@@ -81,8 +81,9 @@ static void put_into_words(const struct group *g, const struct group_move *move,
     char what[GROUP_TEXT_MAX];
 
     switch (move->kind) {
-    case GROUP_MOVE_REMEDY:
-        FORMAT_TEXT(what, "tried %s on %s", g->rules.remedy[move->remedy].action.name, target);
+    case GROUP_MOVE_REMEDIATION:
+        FORMAT_TEXT(
+            what, "tried %s on %s", g->rules.remediation[move->remediation].action.name, target);
         break;
     case GROUP_MOVE_RESTORE:
         FORMAT_TEXT(what, "started it again on %s", target);
@@ -115,8 +116,8 @@ void shadow_report(struct group *g, struct group_effects *fx, const char *end)
     SET_TEXT(would->why, move->why);
     SET_TEXT(would->end, end);
     put_into_words(g, move, would->text);
-    if (move->kind == GROUP_MOVE_REMEDY) {
-        g->node[move->target].would_remedies |= 1u << (unsigned)move->remedy;
+    if (move->kind == GROUP_MOVE_REMEDIATION) {
+        g->node[move->target].would_remediations |= 1u << (unsigned)move->remediation;
     } else {
         g->node[move->target].would_moves |= bit_of(move->kind);
     }
@@ -127,21 +128,21 @@ void shadow_report(struct group *g, struct group_effects *fx, const char *end)
  * a second instance counts only when it is seen again. */
 void shadow_describe(const struct group *g, struct situation *now)
 {
-    int run = g->rules.look_fall > BOTH_RUN_MIN ? g->rules.look_fall : BOTH_RUN_MIN;
-    bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].serving == GROUP_YES;
+    int run = g->rules.status_fall > BOTH_RUN_MIN ? g->rules.status_fall : BOTH_RUN_MIN;
+    bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].running == GROUP_YES;
     bool any_runs = false;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        any_runs = any_runs || g->node[i].serving == GROUP_YES;
+        any_runs = any_runs || g->node[i].running == GROUP_YES;
     }
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        if (n->serving == GROUP_YES) {
+        if (n->running == GROUP_YES) {
             now->server[i].clear =
-                owner_runs && i != g->owner && (n->serving_run < run || g->paused);
+                owner_runs && i != g->owner && (n->status_run < run || g->paused);
         } else if (
-            any_runs || (i != g->owner && (n->serving == GROUP_NO || g->owner != GROUP_NOBODY))) {
+            any_runs || (i != g->owner && (n->running == GROUP_NO || g->owner != GROUP_NOBODY))) {
             now->server[i].clear = true;
         }
     }

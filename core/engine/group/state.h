@@ -75,9 +75,9 @@ struct group_node {
     char state_why[GROUP_TEXT_MAX];
     enum group_answer verdict; /* the policy's last word; GROUP_UNSURE rests on an unknown */
     char verdict_why[GROUP_TEXT_MAX];
-    enum group_answer fit; /* the verdict; but an owner that does not serve is not fit */
-    int64_t fit_since_ms;
-    char fit_why[GROUP_TEXT_MAX];
+    enum group_answer healthy; /* the verdict; but an owner that does not serve is not healthy */
+    int64_t health_since_ms;
+    char health_why[GROUP_TEXT_MAX];
     bool managed;       /* this controller checks it and acts on it */
     bool alive;         /* it is not managed, and its own Baton publishes its state */
     const char *barred; /* why it can't become the owner; NULL: it can */
@@ -90,15 +90,15 @@ struct group_node {
     uint32_t boot;                   /* hash of its boot ID at the last status; 0: not known */
     uint32_t known_boot;             /* the last `boot` that was not 0; only a drill reads it */
     struct group_resource *resource; /* [rules.n_resources] */
-    enum group_answer serving;       /* is an exclusive resource not stopped? UNSURE: no status */
+    enum group_answer running;       /* is an exclusive resource not stopped? UNSURE: no status */
     bool whole;                      /* all resources were up, as far as is known */
     bool has_share;                  /* as in struct group_status */
     bool shutting_down;              /* it has run the stop list by itself */
     bool met; /* it has answered a status check since batond started or a pause ended */
     char listener[GROUP_TEXT_MAX / 2]; /* as in struct group_status */
-    int serving_run;                   /* status checks in a row with this `serving` and `whole` */
-    int64_t serving_seen_ms, serving_since_ms; /* of the last of them, and of the first */
-    char serving_why[GROUP_TEXT_MAX / 2];
+    int status_run;                    /* status checks in a row with this `serving` and `whole` */
+    int64_t running_seen_ms, status_since_ms; /* of the last of them, and of the first */
+    char status_why[GROUP_TEXT_MAX / 2];
     int64_t evidence_ms; /* a status that was requested before then is out of date */
 
     int64_t failing_ms;     /* it was whole until then, and Baton has not stopped it; 0: not so */
@@ -124,9 +124,9 @@ struct group_node {
     bool missed;                 /* the last heartbeat was missed */
     bool answered;               /* it has answered another probe since that heartbeat */
     struct group_health *health; /* [rules.n_probes] */
-    int remedy_tries[GROUP_ACTIONS_MAX];
-    int64_t remedy_first_ms[GROUP_ACTIONS_MAX];
-    unsigned would_moves, would_remedies;       /* shadow: told of it, and all is as it was then */
+    int remediation_tries[GROUP_ACTIONS_MAX];
+    int64_t remediation_first_ms[GROUP_ACTIONS_MAX];
+    unsigned would_moves, would_remediations;   /* shadow: told of it, and all is as it was then */
     enum group_answer would_fit, would_serving; /* shadow: the last of each that was sure */
 };
 
@@ -137,13 +137,13 @@ static inline bool group_is_clear(const struct group_node *node)
 
 enum group_move_kind {
     GROUP_MOVE_NONE = 0,
-    GROUP_MOVE_FAILOVER, /* the owner failed, or there is none */
-    GROUP_MOVE_FAILBACK, /* from a healthy owner to a preferred node */
-    GROUP_MOVE_MANUAL,   /* an operator moves it from a healthy owner to any fit node */
-    GROUP_MOVE_RESTORE,  /* the owner does not serve: start it again where it is */
-    GROUP_MOVE_REMEDY,   /* one remedy on one node */
-    GROUP_MOVE_EVICT,    /* stop a node that runs an unexpected instance */
-    GROUP_MOVE_START,    /* start-up: nobody serves, the preferred fit node does from now on */
+    GROUP_MOVE_FAILOVER,    /* the owner failed, or there is none */
+    GROUP_MOVE_FAILBACK,    /* from a healthy owner to a preferred node */
+    GROUP_MOVE_MANUAL,      /* an operator moves it from a healthy owner to any healthy node */
+    GROUP_MOVE_RESTORE,     /* the owner does not serve: start it again where it is */
+    GROUP_MOVE_REMEDIATION, /* one remediation on one node */
+    GROUP_MOVE_EVICT,       /* stop a node that runs an unexpected instance */
+    GROUP_MOVE_START, /* start-up: nobody serves, the preferred healthy node does from now on */
 };
 
 enum group_step_kind {
@@ -156,7 +156,7 @@ enum group_step_kind {
     GROUP_STEP_START, /* of one resource */
     GROUP_STEP_KILL,  /* of one resource */
     GROUP_STEP_SYNC,  /* of the share */
-    GROUP_STEP_REMEDY,
+    GROUP_STEP_REMEDIATION,
     GROUP_STEP_RELEASE, /* peers: give the baton back to the store */
     GROUP_STEP_PREPARE, /* peers: the target agrees to take over, before anything is stopped */
     GROUP_STEP_ARM,     /* the watcher of self-fencing */
@@ -211,7 +211,7 @@ struct group_intent {
 /* The remediation that the policy asks for. It counts for one call of group_step. */
 struct group_repair {
     const char *why; /* NULL: none */
-    int node, remedy;
+    int node, remediation;
 };
 
 /* What people see as one piece of work: the operations that serve an intent, or a single one. No
@@ -220,7 +220,7 @@ struct group_move {
     enum group_move_kind kind; /* NONE: it has ended */
     int64_t id;
     int from, target; /* GROUP_NOBODY where there is none */
-    int remedy;       /* REMEDY: its index */
+    int remediation;  /* REMEDIATION: its index */
     bool granted, by_operator;
     int64_t began_ms;
     char why[GROUP_TEXT_MAX];
@@ -228,18 +228,18 @@ struct group_move {
     struct group_step_state *steps; /* [group.steps_max] */
 };
 
-enum group_hold { /* why the group makes no move; an operator's resume clears any */
-    GROUP_HOLD_NONE = 0,
-    GROUP_HOLD_TWO_SERVE,   /* start-up: two serve and no record says who may */
-    GROUP_HOLD_UNCONFIRMED, /* a node can't be confirmed out */
-    GROUP_HOLD_POLICY,      /* the policy broke a rule or a cap */
-    GROUP_HOLD_JOURNAL,     /* the journal can't be written */
-    GROUP_HOLD_FROZEN,      /* a broken invariant: a bug */
-    GROUP_HOLD_EPOCH,       /* a higher epoch than ours was seen, or the store's went back: another
-                               controller grants, or this one's state is an old copy */
-    GROUP_HOLD_ASK,         /* failover="ask": a failover waits for a person's yes */
+enum group_blocked { /* why the group makes no move; an operator's resume clears any */
+    GROUP_BLOCKED_NONE = 0,
+    GROUP_BLOCKED_SPLIT_BRAIN, /* start-up: two serve and no record says who may */
+    GROUP_BLOCKED_UNCONFIRMED, /* a node can't be confirmed stopped */
+    GROUP_BLOCKED_POLICY,      /* the policy broke a rule or a cap */
+    GROUP_BLOCKED_JOURNAL,     /* the journal can't be written */
+    GROUP_BLOCKED_FROZEN,      /* a broken invariant: a bug */
+    GROUP_BLOCKED_EPOCH, /* a higher epoch than ours was seen, or the store's went back: another
+                         controller grants, or this one's state is an old copy */
+    GROUP_BLOCKED_ASK,   /* failover="ask": a failover waits for a person's yes */
 };
-#define GROUP_HOLDS (GROUP_HOLD_ASK + 1)
+#define GROUP_BLOCKED_REASONS (GROUP_BLOCKED_ASK + 1)
 
 enum group_phase {
     GROUP_SETTLING = 0,
@@ -322,7 +322,7 @@ struct group_peers {
     bool let_be;                   /* it serves, nobody has the baton and this node never had it */
     bool lost;                     /* it has lost the lease, and is not clear yet */
     bool rests[GROUP_NODES_MAX];   /* starts there failed a moment ago */
-    int hold[GROUP_NODES_MAX];     /* enum group_hold of its Baton */
+    int blocked[GROUP_NODES_MAX];  /* enum group_blocked of its Baton */
     int declines[GROUP_NODES_MAX]; /* moves in a row to which that node did not agree */
     int64_t declined_until_ms[GROUP_NODES_MAX]; /* only an operator asks it again before then */
 };
@@ -342,15 +342,15 @@ struct group {
     bool paused;
     int64_t pause_at_ms; /* a move that was under way at the pause may go on until then */
     char paused_why[GROUP_TEXT_MAX];
-    enum group_hold hold;
-    char hold_why[GROUP_TEXT_MAX];
-    int64_t hold_since_ms;
+    enum group_blocked blocked;
+    char blocked_why[GROUP_TEXT_MAX];
+    int64_t blocked_since_ms;
     bool rules_new;      /* POLICY: another one was loaded, the next event ends it */
-    int hold_node;       /* UNCONFIRMED: can't be confirmed out. ASK: could take over */
+    int blocked_node;    /* UNCONFIRMED: can't be confirmed stopped. ASK: could take over */
     int64_t recovery_ms; /* a requirement had failed on all nodes: nothing is stopped until then */
     int fence_fails;     /* fences in a row that failed */
     int64_t fence_ms;    /* the next fence is not tried before */
-    int forced;          /* put there by force although not fit; or GROUP_NOBODY */
+    int forced;          /* put there by force although not healthy; or GROUP_NOBODY */
     uint32_t forced_failed;  /* probes that had failed there by then, a bit each */
     uint32_t forced_unasked; /* probes that have not answered since a restart */
     int64_t rest_until_ms;   /* no failback before: the last planned move came to nothing */
@@ -427,14 +427,14 @@ struct group_prepare_reply {
 struct group_member {
     int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
     enum fsm_state state;
-    enum group_answer serving, fit;
+    enum group_answer running, healthy;
     bool may_run;          /* a resource was started or seen on it, and no stop has cleared it */
     uint32_t belief_scope; /* see struct group_node; 0 if it may run */
-    bool has_listener;     /* see struct group_status; `serving_why` names it */
-    char state_why[GROUP_TEXT_MAX], fit_why[GROUP_TEXT_MAX], serving_why[GROUP_TEXT_MAX / 2];
+    bool has_listener;     /* see struct group_status; `status_why` names it */
+    char state_why[GROUP_TEXT_MAX], health_why[GROUP_TEXT_MAX], status_why[GROUP_TEXT_MAX / 2];
     bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
                    has another configuration */
-    int hold;   /* enum group_hold of its Baton */
+    int blocked;                                        /* enum group_blocked of its Baton */
     uint64_t policy;                                    /* digest: all Batons should run the same */
     char maintenance[GROUP_TEXT_MAX];                   /* see struct group_node */
     int64_t maintenance_since_ms, maintenance_until_ms; /* wall times */

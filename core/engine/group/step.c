@@ -35,7 +35,7 @@ int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
             i == node || !g->rules.resource[resource].address ? g->node[i].start_timeouts : 0;
     }
     ms = ms > 0 ? ms : own_timeout_ms(g->node[node].resource[resource].status.start_timeout_ms);
-    return hold_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
+    return blocked_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
 }
 
 static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
@@ -55,9 +55,9 @@ static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
 static const struct group_action_rules *find_action(
     const struct group *g, enum group_step_kind kind, int action)
 {
-    return kind == GROUP_STEP_FENCE    ? &g->rules.fence[action]
-           : kind == GROUP_STEP_REMEDY ? &g->rules.remedy[action].action
-                                       : NULL;
+    return kind == GROUP_STEP_FENCE         ? &g->rules.fence[action]
+           : kind == GROUP_STEP_REMEDIATION ? &g->rules.remediation[action].action
+                                            : NULL;
 }
 
 static int64_t timeout_of(const struct group *g, const struct group_step_state *step)
@@ -78,10 +78,10 @@ static int64_t timeout_of(const struct group *g, const struct group_step_state *
     case GROUP_STEP_PREPARE:
         return GROUP_PREPARE_MS;
     case GROUP_STEP_FENCE:
-    case GROUP_STEP_REMEDY:
+    case GROUP_STEP_REMEDIATION:
         return find_action(g, step->kind, step->action)->deadline_ms;
     default:
-        return g->rules.look_deadline_ms;
+        return g->rules.status_deadline_ms;
     }
 }
 
@@ -112,7 +112,7 @@ static int64_t earliest_fence_ms(const struct group *g, int node)
     if (facts_stuck(g, node) || n->heard_ms == 0 || g->intent.fences) {
         return 0;
     }
-    return n->serving == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;
+    return n->running == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;
 }
 
 int64_t step_wake_ms(const struct group *g)
@@ -150,8 +150,8 @@ bool step_starts_resource(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
-    return step->kind == GROUP_STEP_START ||
-           (step->kind == GROUP_STEP_REMEDY && !g->rules.remedy[step->action].requirement);
+    return step->kind == GROUP_STEP_START || (step->kind == GROUP_STEP_REMEDIATION &&
+                                              !g->rules.remediation[step->action].requirement);
 }
 
 /* The active node is not stopped before the journal has shown that a start could follow. A lease
@@ -265,7 +265,7 @@ static void read_outcome(
     if (outcome != GROUP_OK && step_timed_out(g) &&
         (step->kind == GROUP_STEP_START || step->kind == GROUP_STEP_STOP ||
          step->kind == GROUP_STEP_KILL || step->kind == GROUP_STEP_SYNC)) {
-        outcome = g->node[step->node].serving != GROUP_UNSURE || g->operation.kill_after_ms > 0
+        outcome = g->node[step->node].running != GROUP_UNSURE || g->operation.kill_after_ms > 0
                       ? GROUP_FAIL
                       : GROUP_UNKNOWN;
     }

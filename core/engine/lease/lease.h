@@ -57,9 +57,9 @@ int64_t lease_over_at_ms(const struct lease_times *times, int64_t sent_ms);
 int64_t lease_sent_ms(const struct lease_times *times, int64_t stop_at_ms);
 int64_t lease_guard_sent_ms(const struct lease_times *times, int64_t guard_at_ms);
 
-/* How long by our own clock is what another one calls `hold_ms`, at least? Consent lasts so
+/* How long by our own clock is what another one calls `consent_ms`, at least? Consent lasts so
  * long. */
-int64_t lease_hold_ms(int64_t hold_ms);
+int64_t lease_hold_ms(int64_t consent_ms);
 
 /* ---- What the store says --------------------------------------------------------------- */
 

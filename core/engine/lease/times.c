@@ -79,7 +79,7 @@ int64_t lease_guard_sent_ms(const struct lease_times *times, int64_t guard_at_ms
     return guard_at_ms - lease_guard_at_ms(times, 0);
 }
 
-int64_t lease_hold_ms(int64_t hold_ms)
+int64_t lease_hold_ms(int64_t consent_ms)
 {
-    return hold_ms + (hold_ms * LEASE_DRIFT_PPM + 999999) / 1000000;
+    return consent_ms + (consent_ms * LEASE_DRIFT_PPM + 999999) / 1000000;
 }

@@ -18,13 +18,13 @@ enum fact {
     F_STATE,
     F_STATE_WHY,
     F_STATE_FOR,
-    F_FIT,
-    F_FIT_WHY,
-    F_FIT_FOR,
-    F_HOLDS,
-    F_SERVING,
-    F_SERVING_WHY,
-    F_OUT,
+    F_HEALTHY,
+    F_HEALTH_WHY,
+    F_HEALTH_FOR,
+    F_OWNS_GROUP,
+    F_RUNNING,
+    F_STATUS_WHY,
+    F_CLEAR,
     F_WANTED,
     F_WANTED_WHY,
     F_INDEX,
@@ -38,7 +38,7 @@ enum fact {
     F_SHARE,
     F_GATEWAY,
     F_PEERS,
-    F_WITNESSES,
+    F_PING_HOSTS,
     F_GROUP_RESOURCES,
     F_GROUP_REQUIRES,
     F_GROUP_FENCES,
@@ -64,13 +64,13 @@ static const enum host_what noted_as[] = {
     [F_STATE] = READ_STATE,
     [F_STATE_WHY] = READ_STATE_WHY,
     [F_STATE_FOR] = READ_STATE_AGE,
-    [F_FIT] = READ_FIT,
-    [F_FIT_WHY] = READ_FIT_WHY,
-    [F_FIT_FOR] = READ_FIT_AGE,
-    [F_HOLDS] = READ_OWNER,
-    [F_SERVING] = READ_SERVING,
-    [F_SERVING_WHY] = READ_SERVING_WHY,
-    [F_OUT] = READ_OUT,
+    [F_HEALTHY] = READ_HEALTHY,
+    [F_HEALTH_WHY] = READ_HEALTH_WHY,
+    [F_HEALTH_FOR] = READ_HEALTH_AGE,
+    [F_OWNS_GROUP] = READ_OWNER,
+    [F_RUNNING] = READ_RUNNING,
+    [F_STATUS_WHY] = READ_STATUS_WHY,
+    [F_CLEAR] = READ_CLEAR,
     [F_WANTED] = READ_WANTED,
     [F_WANTED_WHY] = READ_WANTED,
     [F_FAILED_PROBES] = READ_FAILED,
@@ -107,13 +107,13 @@ static const struct name {
         {"state", F_STATE},
         {"state_why", F_STATE_WHY},
         {"state_for", F_STATE_FOR},
-        {"fit", F_FIT},
-        {"fit_why", F_FIT_WHY},
-        {"fit_for", F_FIT_FOR},
-        {"holds", F_HOLDS},
-        {"serving", F_SERVING},
-        {"serving_why", F_SERVING_WHY},
-        {"out", F_OUT},
+        {"healthy", F_HEALTHY},
+        {"health_why", F_HEALTH_WHY},
+        {"health_for", F_HEALTH_FOR},
+        {"owns_group", F_OWNS_GROUP},
+        {"running", F_RUNNING},
+        {"status_why", F_STATUS_WHY},
+        {"clear", F_CLEAR},
         {"wanted", F_WANTED},
         {"wanted_why", F_WANTED_WHY},
         {"index", F_INDEX},
@@ -124,14 +124,14 @@ static const struct name {
   group_names[] =
       {
           {"name", F_NAME},
-          {"holder", F_GROUP_OWNER},
+          {"active_node", F_GROUP_OWNER},
           {"nodes", F_NODES},
           {"floating", F_FLOATING},
           {"addresses", F_ADDRESSES},
           {"interface", F_INTERFACE},
           {"share", F_SHARE},
           {"gateway", F_GATEWAY},
-          {"witnesses", F_WITNESSES},
+          {"ping_hosts", F_PING_HOSTS},
           {"resources", F_GROUP_RESOURCES},
           {"requires", F_GROUP_REQUIRES},
           {"fences", F_GROUP_FENCES},
@@ -369,25 +369,25 @@ int facts_push_node(lua_State *L, int index, int fact)
     case F_STATE_FOR:
         push_age(L, group, node->state_since_ms);
         return 1;
-    case F_FIT:
-        push_answer(L, node->fit);
+    case F_HEALTHY:
+        push_answer(L, node->healthy);
         return 1;
-    case F_FIT_WHY:
-        lua_pushstring(L, node->fit_why);
+    case F_HEALTH_WHY:
+        lua_pushstring(L, node->health_why);
         return 1;
-    case F_FIT_FOR:
-        push_age(L, group, node->fit_since_ms);
+    case F_HEALTH_FOR:
+        push_age(L, group, node->health_since_ms);
         return 1;
-    case F_HOLDS:
+    case F_OWNS_GROUP:
         lua_pushboolean(L, group->owner == index);
         return 1;
-    case F_SERVING:
-        push_answer(L, node->serving);
+    case F_RUNNING:
+        push_answer(L, node->running);
         return 1;
-    case F_SERVING_WHY:
-        lua_pushstring(L, node->serving_why);
+    case F_STATUS_WHY:
+        lua_pushstring(L, node->status_why);
         return 1;
-    case F_OUT:
+    case F_CLEAR:
         lua_pushboolean(L, group_is_clear(node));
         return 1;
     case F_WANTED:
@@ -498,10 +498,10 @@ static bool push_group_site(lua_State *L, enum fact fact)
             lua_rawseti(L, -2, i + 1);
         }
         return true;
-    case F_WITNESSES:
-        lua_createtable(L, site->n_witnesses, 0);
-        for (int i = 0; i < site->n_witnesses; i++) {
-            lua_pushstring(L, site->witness[i]);
+    case F_PING_HOSTS:
+        lua_createtable(L, site->n_ping_hosts, 0);
+        for (int i = 0; i < site->n_ping_hosts; i++) {
+            lua_pushstring(L, site->ping_host[i]);
             lua_rawseti(L, -2, i + 1);
         }
         return true;

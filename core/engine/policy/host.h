@@ -154,12 +154,12 @@ enum host_what { /* something a verdict can read; READ_STATUS and those after it
     READ_STATE,
     READ_STATE_WHY,
     READ_STATE_AGE,
-    READ_FIT,
-    READ_FIT_WHY,
-    READ_FIT_AGE,
-    READ_SERVING,
-    READ_SERVING_WHY,
-    READ_OUT,
+    READ_HEALTHY,
+    READ_HEALTH_WHY,
+    READ_HEALTH_AGE,
+    READ_RUNNING,
+    READ_STATUS_WHY,
+    READ_CLEAR,
     READ_WANTED,
     READ_FAILED, /* which of its probes have */
     READ_STATUS, /* and whether it rests */
@@ -195,7 +195,7 @@ struct host_memo { /* one verdict on one node */
 };
 
 enum host_verdict {
-    HOST_FIT_VERDICT = 0,
+    HOST_HEALTH_VERDICT = 0,
     HOST_GUARD_VERDICT,
     HOST_WHEN_VERDICT,
 };
@@ -207,7 +207,7 @@ enum host_function {      /* what prelude.lua gives the host, kept in the regist
     HOST_ACT,             /* (action, node) → true|false|nil, detail */
     HOST_STATUS,          /* the same; asks only */
     HOST_CHECK,           /* (check, node) → true|false|nil, detail, advice */
-    HOST_STEP_LOOK,       /* (step, node) → true|false|nil, detail */
+    HOST_STEP_STATUS,     /* (step, node) → true|false|nil, detail */
     HOST_STEP_PLAN,       /* (step, node) → true, detail, lines */
     HOST_STEP_RUN,        /* (step, node) → true|false|nil, detail, memo */
     HOST_STEP_UNDO,       /* (step, node) → true|false|nil, detail */
@@ -270,14 +270,14 @@ struct policy {
     int node_ref[GROUP_NODES_MAX], group_ref;
     int none_ref, list_meta_ref; /* an empty list, and what keeps lists from being added to */
     int probe_meta_ref, action_meta_ref, check_meta_ref, step_meta_ref, view_meta_ref;
-    int fit_ref;      /* LUA_NOREF: the policy has none */
+    int health_ref;   /* LUA_NOREF: the policy has none */
     int declared_ref; /* LUA_NOREF: nobody asks */
     int probe_ref[GROUP_PROBES_MAX];
     int guard_ref[POLICY_TRANSITIONS_MAX];
     int fence_ref[GROUP_ACTIONS_MAX];
     struct host_place probe_place[GROUP_PROBES_MAX];
-    struct host_action remedy_action[GROUP_ACTIONS_MAX];
-    int remedy_when_ref[GROUP_ACTIONS_MAX], remedy_run_ref[GROUP_ACTIONS_MAX];
+    struct host_action remediation_action[GROUP_ACTIONS_MAX];
+    int remediation_when_ref[GROUP_ACTIONS_MAX], remediation_run_ref[GROUP_ACTIONS_MAX];
 
     struct world_request *request; /* [GROUP_PROBES_MAX * nodes]: of plain probes */
     struct host_setup *setup;      /* NULL: the policy has no checks and no steps */
@@ -293,7 +293,7 @@ struct policy {
     int64_t silent_until_ms; /* no verdict is asked for before: it took too long for something */
     char silent_why[BATON_ERROR_TEXT_MAX];
     struct host_notes notes;
-    struct host_memo *memo; /* [(1 + transitions + remedies) * nodes], see memo_of */
+    struct host_memo *memo; /* [(1 + transitions + remediations) * nodes], see memo_of */
     uint64_t memo_age;      /* rises when policy code ran that may have changed its variables */
     uint32_t pure_probes;   /* bit: probe whose code changes nothing that outlives it */
     bool only_ports;        /* A status has said "stopped" only because a port does not answer. */
@@ -611,7 +611,7 @@ enum baton_err verdict_ask(
  * meanwhile, unless that code is pure (`pure = true` of a probe): it may have changed a
  * variable of the policy. A verdict that asked for the time of day, for a random number, that
  * wrote a log line, or that read more than HOST_READS_MAX fields is never kept. Ages
- * (fit_for …) are kept for as long as the clock stands; if the verdict says when it may change,
+ * (health_for …) are kept for as long as the clock stands; if the verdict says when it may change,
  * until then, and for a second at most.
  *
  * So verdicts may read what tasks leave behind, but leave nothing for one another: one that

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define WORDS_KEPT_MS 1000 /* "fit for 12 s of 600 s" is said anew after this time */
+#define WORDS_KEPT_MS 1000 /* "healthy for 12 s of 600 s" is said anew after this time */
 
 /* ---- What a field of group, node or probe is worth now; of an age, when it began ---------- */
 
@@ -94,17 +94,17 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
         return of_text(node->state_why);
     case READ_STATE_AGE:
         return (uint64_t)node->state_since_ms;
-    case READ_FIT:
-        return node->fit;
-    case READ_FIT_WHY:
-        return of_text(node->fit_why);
-    case READ_FIT_AGE:
-        return (uint64_t)node->fit_since_ms;
-    case READ_SERVING:
-        return node->serving;
-    case READ_SERVING_WHY:
-        return of_text(node->serving_why);
-    case READ_OUT:
+    case READ_HEALTHY:
+        return node->healthy;
+    case READ_HEALTH_WHY:
+        return of_text(node->health_why);
+    case READ_HEALTH_AGE:
+        return (uint64_t)node->health_since_ms;
+    case READ_RUNNING:
+        return node->running;
+    case READ_STATUS_WHY:
+        return of_text(node->status_why);
+    case READ_CLEAR:
         return group_is_clear(node);
     case READ_WANTED: /* and why: it changes with every alarm that is heard */
         return group_wanted(group, read->node, FSM_PROMOTE) ||
@@ -122,7 +122,7 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
 
 static bool is_age(const struct policy *policy, enum host_what what)
 {
-    return what == READ_STATE_AGE || what == READ_FIT_AGE || what == READ_SINCE_AGE ||
+    return what == READ_STATE_AGE || what == READ_HEALTH_AGE || what == READ_SINCE_AGE ||
            what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0);
 }
 
@@ -159,7 +159,7 @@ void memo_never(struct policy *policy)
 
 void memo_start(struct policy *policy)
 {
-    int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remedies;
+    int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
 
     policy->memo =
         memory_zeroed((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
@@ -167,7 +167,7 @@ void memo_start(struct policy *policy)
 
 void memo_stop(struct policy *policy)
 {
-    int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remedies;
+    int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
 
     for (int i = 0; policy->memo != NULL && i < verdicts * policy->site->n_nodes; i++) {
         memory_free(policy->memo[i].read);
@@ -180,7 +180,7 @@ struct host_memo *memo_of(struct policy *policy, enum host_verdict verdict, int 
     int row = 0;
 
     switch (verdict) {
-    case HOST_FIT_VERDICT:
+    case HOST_HEALTH_VERDICT:
         break;
     case HOST_GUARD_VERDICT:
         row = 1 + index;

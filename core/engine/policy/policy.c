@@ -160,7 +160,7 @@ static void run_prelude(lua_State *L)
         [HOST_ACT] = "act",
         [HOST_STATUS] = "status",
         [HOST_CHECK] = "check",
-        [HOST_STEP_LOOK] = "step_look",
+        [HOST_STEP_STATUS] = "step_status",
         [HOST_STEP_PLAN] = "step_plan",
         [HOST_STEP_RUN] = "step_run",
         [HOST_STEP_UNDO] = "step_undo",
@@ -365,7 +365,7 @@ enum baton_err policy_new(
     policy->source = source;
     policy->site = site;
     policy->world = world;
-    policy->fit_ref = policy->declared_ref = LUA_NOREF;
+    policy->health_ref = policy->declared_ref = LUA_NOREF;
     snprintf(policy->file[1], HOST_FILE_MAX, "%s", source->file);
     policy->digest = 0xcbf29ce484222325u;
     module_digest(policy, source->text, source->len);

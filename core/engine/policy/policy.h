@@ -4,7 +4,7 @@
  * and checked: unknown keys, wrong types and transitions that are no edge of the machine
  * are refused with file and line. After that Lua is entered for three things only:
  *
- *  - a verdict (fit, a guard of a transition, `when` of a remedy): may not wait,
+ *  - a verdict (fit, a guard of a transition, `when` of a remediation): may not wait,
  *  - a task (a probe of its own, a look, an action): a coroutine that may wait,
  *  - the resumption of a task whose request has completed.
  *
@@ -103,7 +103,7 @@ struct policy_table {
     struct policy_resource resource[GROUP_RESOURCES_MAX]; /* as rules.resource[] */
     struct group_rules rules;                             /* probe[i] here names probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
-    int64_t look_every_ms; /* between two status checks */
+    int64_t status_every_ms; /* between two status checks */
     int n_transitions;
     struct policy_transition transition[POLICY_TRANSITIONS_MAX];
 };
@@ -162,7 +162,7 @@ void policy_round(struct policy *policy, bool begins);
  * has failed, is GROUP_UNSURE: unknown is not failed. Where the policy gives no reason,
  * the probes that it read make one ("smtp failed 3/3: connection refused"). Any error is
  * the policy's fault: hold the group. */
-enum baton_err policy_fit(
+enum baton_err policy_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error);
 
 /* Does the guard of transition `index` hold for `node`? */
@@ -170,8 +170,8 @@ enum baton_err policy_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
 
-/* Should remedy `index` be tried on `node`? */
-enum baton_err policy_remedy_when(
+/* Should remediation `index` be tried on `node`? */
+enum baton_err policy_remediation_when(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
 
@@ -215,9 +215,9 @@ struct policy_step {
     int64_t deadline_ms;
     int after; /* an earlier step that changes what this one's look sees; -1: none does */
     const char
-        *holds_until; /* a later step: where the run ends before it, this one is undone; or NULL */
-    bool question;    /* `human` asks for a yes, unless the look finds that none is needed */
-    bool has_look, has_plan, has_run, has_undo;
+        *undo_until; /* a later step: where the run ends before it, this one is undone; or NULL */
+    bool question;   /* `human` asks for a yes, unless the look finds that none is needed */
+    bool has_status, has_plan, has_run, has_undo;
     bool unbroken; /* who is told to stop after it has begun, or after such a one before it, goes on
                       to the end of it */
 };
@@ -227,7 +227,7 @@ const struct policy_check *policy_checks(const struct policy *policy, int *count
 const struct policy_check *policy_columns(const struct policy *policy, int *count);
 const struct policy_step *policy_steps(
     const struct policy *policy, enum policy_setup setup, int *count);
-/* `index` of POLICY_STEP_LOOK to POLICY_STEP_UNDO. */
+/* `index` of POLICY_STEP_STATUS to POLICY_STEP_UNDO. */
 #define POLICY_STEP_INDEX(setup, step) ((int)(setup) * POLICY_STEPS_MAX + (step))
 /* What the step's `run` said on that node (policy_result.more), for its `undo` and for another run.
  * Copied. NULL: nothing. BATON_LIMIT */
@@ -238,20 +238,20 @@ enum baton_err policy_remember(
 
 enum policy_entry {
     POLICY_PROBE = 0, /* index: probe; scripted probes only */
-    POLICY_SERVING,   /* index: 1 if periodic, else 0. Does the node serve? OK: yes, FAIL: no */
+    POLICY_STATUS,    /* index: 1 if periodic, else 0. Does the node serve? OK: yes, FAIL: no */
     POLICY_FENCE,
     POLICY_FENCE_STATUS, /* index: of the fence action. OK: the server is off already */
-    POLICY_REMEDY,
+    POLICY_REMEDIATION,
     POLICY_RESOURCE_START, /* index: resource. OK: it runs, and its probes have passed */
     POLICY_RESOURCE_STOP,  /* OK: it is proven stopped. UNKNOWN: the node does not answer */
     POLICY_RESOURCE_KILL,  /* likewise */
     POLICY_SYNC,           /* index: 0. OK: the node's writes have reached the share */
-    POLICY_ARM,       /* index: 0. OK: the watcher is armed, or the fence will not rely on it */
-    POLICY_CHECK,     /* node: any where it is POLICY_ON_GROUP; OK: so it is */
-    POLICY_COLUMN,    /* likewise; `detail` is what stands in the cell */
-    POLICY_STEP_LOOK, /* index: POLICY_STEP_INDEX. OK: it is done already */
-    POLICY_STEP_PLAN, /* `more`: what would change, one thing a line */
-    POLICY_STEP_RUN,  /* `more`: what its undo needs */
+    POLICY_ARM,         /* index: 0. OK: the watcher is armed, or the fence will not rely on it */
+    POLICY_CHECK,       /* node: any where it is POLICY_ON_GROUP; OK: so it is */
+    POLICY_COLUMN,      /* likewise; `detail` is what stands in the cell */
+    POLICY_STEP_STATUS, /* index: POLICY_STEP_INDEX. OK: it is done already */
+    POLICY_STEP_PLAN,   /* `more`: what would change, one thing a line */
+    POLICY_STEP_RUN,    /* `more`: what its undo needs */
     POLICY_STEP_UNDO,
 };
 

@@ -138,7 +138,7 @@ static bool is_answered_by_node(const struct policy *policy, const struct policy
 
 static void read_probe(lua_State *L, int index, const char *name, int probe)
 {
-    static const char *const on[] = {"all", "holder", "others", NULL};
+    static const char *const on[] = {"all", "active", "others", NULL};
     static const char *const via[] = {"node", "floating", NULL};
     struct policy *policy = host_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];

@@ -69,8 +69,8 @@ static void read_check(lua_State *L, int index, struct policy_check *check)
 static void read_step(lua_State *L, int index, struct policy_step *step)
 {
     static const char *const keys[] = {
-        "name",  "title",    "on",    "look",        "plan",     "run",      "undo",
-        "human", "deadline", "after", "holds_until", "unbroken", "question", NULL,
+        "name",  "title",    "on",    "status",     "plan",     "run",      "undo",
+        "human", "deadline", "after", "undo_until", "unbroken", "question", NULL,
     };
     static const char *const on[] = {"group", "each", "primary", "standbys", NULL};
     const char *title = text_field(L, index, "title");
@@ -79,12 +79,12 @@ static void read_step(lua_State *L, int index, struct policy_step *step)
     read_name(L, index, "a step", step->name);
     step->title = title != NULL ? title : text_field(L, index, "name");
     step->human = text_field(L, index, "human");
-    step->holds_until = text_field(L, index, "holds_until");
+    step->undo_until = text_field(L, index, "undo_until");
     step->on = (enum policy_on)table_word(L, index, "on", on, POLICY_ON_GROUP);
     step->deadline_ms = table_ms(L, index, "deadline", 60, 0.01);
     step->unbroken = table_bool(L, index, "unbroken", false);
     step->question = table_bool(L, index, "question", false);
-    step->has_look = has(L, index, "look");
+    step->has_status = has(L, index, "status");
     step->has_plan = has(L, index, "plan");
     step->has_run = has(L, index, "run");
     step->has_undo = has(L, index, "undo");
@@ -238,14 +238,14 @@ static void check_until(lua_State *L, int at, const struct host_steps *steps)
         const struct policy_step *step = &steps->step[i];
         int later = i + 1;
 
-        while (step->holds_until != NULL && later < steps->count &&
-               strcmp(steps->step[later].name, step->holds_until) != 0) {
+        while (step->undo_until != NULL && later < steps->count &&
+               strcmp(steps->step[later].name, step->undo_until) != 0) {
             later++;
         }
-        if (step->holds_until != NULL && (later >= steps->count || !step->has_undo)) {
+        if (step->undo_until != NULL && (later >= steps->count || !step->has_undo)) {
             table_fail(
-                L, at, "step %s: holds_until = \"%s\" wants a later step of that name, and an undo",
-                step->name, step->holds_until);
+                L, at, "step %s: undo_until = \"%s\" wants a later step of that name, and an undo",
+                step->name, step->undo_until);
         }
     }
 }
@@ -331,9 +331,12 @@ int setup_item(
     const struct policy *policy, enum policy_entry entry, int index, enum host_function *function)
 {
     static const enum host_function functions[] = {
-        [POLICY_CHECK] = HOST_CHECK,         [POLICY_COLUMN] = HOST_CHECK,
-        [POLICY_STEP_LOOK] = HOST_STEP_LOOK, [POLICY_STEP_PLAN] = HOST_STEP_PLAN,
-        [POLICY_STEP_RUN] = HOST_STEP_RUN,   [POLICY_STEP_UNDO] = HOST_STEP_UNDO,
+        [POLICY_CHECK] = HOST_CHECK,
+        [POLICY_COLUMN] = HOST_CHECK,
+        [POLICY_STEP_STATUS] = HOST_STEP_STATUS,
+        [POLICY_STEP_PLAN] = HOST_STEP_PLAN,
+        [POLICY_STEP_RUN] = HOST_STEP_RUN,
+        [POLICY_STEP_UNDO] = HOST_STEP_UNDO,
     };
     const struct host_checks *checks;
     const struct host_steps *steps;

@@ -77,7 +77,7 @@ static int push_operation(lua_State *L)
 
     lua_pushstring(
         L, operation->row != NULL && operation->node == view_node(L, 1)
-               ? decision_order_name(operation->row->order)
+               ? decision_operation_name(operation->row->order)
                : NULL);
     lua_pushboolean(L, operation->row != NULL && operation->row->needs == DECISION_DRILL);
     return 2;

@@ -41,10 +41,10 @@ static void read_action(
     struct host_action *action)
 {
     static const char *const keys[] = {
-        "name",     "run",   "look",   "effect",       "deadline",
-        "attempts", "retry", "status", "clients_only", NULL,
+        "name",     "run",   "status", "effect",       "deadline",
+        "attempts", "retry", "is_off", "clients_only", NULL,
     };
-    bool has_run, has_look;
+    bool has_run, has_status;
     int type;
 
     table_keys(L, index, "an action", keys);
@@ -57,9 +57,9 @@ static void read_action(
     lua_pop(L, 1);
     action->place = table_place(L, index);
     has_run = has_function(L, index, "run");
-    has_look = has_function(L, index, "look");
-    if (!has_run && !has_look) {
-        table_fail(L, index, "action %s has neither run nor look", rules->name);
+    has_status = has_function(L, index, "status");
+    if (!has_run && !has_status) {
+        table_fail(L, index, "action %s has neither run nor status", rules->name);
     }
     type = lua_getfield(L, index, "effect");
     if (type != LUA_TNIL && type != LUA_TSTRING) {
@@ -109,7 +109,8 @@ static void read_fences(lua_State *L, int index)
     lua_pop(L, 1);
 }
 
-/* ---- Remedies and transitions ---------------------------------------------------------------- */
+/* ---- Remediations and transitions
+ * ---------------------------------------------------------------- */
 
 /* The function in field `key`, into the registry. */
 static int keep_function(lua_State *L, int index, const char *key, const char *what)
@@ -150,22 +151,22 @@ static void refuse_start(lua_State *L, int index, const char *name, const char *
         table_fail(
             L, index,
             "remediation %s: %s starts a resource: on = \"any\" would do that on a standby, "
-            "and two would serve; say on = \"holder\"",
+            "and two would serve; say on = \"active\"",
             name, effect);
     }
 }
 
-static void read_remedy(lua_State *L, int index, int i)
+static void read_remediation(lua_State *L, int index, int i)
 {
     static const char *const keys[] = {"name", "when",        "run",      "attempts", "within",
                                        "on",   "requirement", "deadline", NULL};
-    static const char *const on[] = {"holder", "any", NULL};
+    static const char *const on[] = {"active", "any", NULL};
     struct policy *policy = host_policy(L);
-    struct group_remedy_rules *rules = &policy->table.rules.remedy[i];
+    struct group_remediation_rules *rules = &policy->table.rules.remediation[i];
     int type;
 
-    table_keys(L, index, "a remedy", keys);
-    policy->remedy_when_ref[i] = keep_function(L, index, "when", "a remedy");
+    table_keys(L, index, "a remediation", keys);
+    policy->remediation_when_ref[i] = keep_function(L, index, "when", "a remediation");
     rules->attempts_max = table_int(L, index, "attempts", 2, 1, 1000);
     rules->within_ms = table_ms(L, index, "within", 60, 0.1);
     rules->on_any = table_word(L, index, "on", on, 0) == 1;
@@ -174,8 +175,8 @@ static void read_remedy(lua_State *L, int index, int i)
     if (type == LUA_TSTRING && strcmp(lua_tostring(L, -1), "restart") == 0 && !rules->on_any) {
         rules->restarts = true;
         rules->action.deadline_ms = table_ms(L, index, "deadline", 0, 0);
-        policy->remedy_run_ref[i] = LUA_NOREF;
-        read_name(L, index, "remedy", i + 1, &rules->action);
+        policy->remediation_run_ref[i] = LUA_NOREF;
+        read_name(L, index, "remediation", i + 1, &rules->action);
         lua_pop(L, 1);
         return;
     }
@@ -188,19 +189,20 @@ static void read_remedy(lua_State *L, int index, int i)
         limits_adopt(L, index, lua_gettop(L));
     } else if (!table_is(L, -1, policy->action_meta_ref)) {
         table_fail(
-            L, index, "a remedy: run wants an action or a function(node), not a %s",
+            L, index, "a remediation: run wants an action or a function(node), not a %s",
             lua_typename(L, type));
     }
-    read_action(L, lua_gettop(L), "remedy", i + 1, &rules->action, &policy->remedy_action[i]);
+    read_action(
+        L, lua_gettop(L), "remediation", i + 1, &rules->action, &policy->remediation_action[i]);
     lua_getfield(L, index, "name");
     if (!lua_isnil(L, -1)) {
-        read_name(L, index, "remedy", i + 1, &rules->action);
+        read_name(L, index, "remediation", i + 1, &rules->action);
     }
     lua_pop(L, 1);
-    if (rules->on_any && policy->remedy_action[i].effect != NULL) {
-        refuse_start(L, index, rules->action.name, policy->remedy_action[i].effect);
+    if (rules->on_any && policy->remediation_action[i].effect != NULL) {
+        refuse_start(L, index, rules->action.name, policy->remediation_action[i].effect);
     }
-    policy->remedy_run_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
+    policy->remediation_run_ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
 static const char *state_field(lua_State *L, int index, const char *key)
@@ -275,10 +277,10 @@ static void read_scalars(lua_State *L, int index)
     rules->drill_fence = table_int(L, index, "drill_fence", 0, 0, GROUP_ACTIONS_MAX);
     rules->stateless = table_bool(L, index, "stateless", false);
     rules->settle_ms = table_ms(L, index, "settle", 10, 0);
-    host_policy(L)->table.look_every_ms = table_ms(L, index, "status_every", 2, 0.02);
-    rules->look_deadline_ms = table_ms(L, index, "look_deadline", 5, 0.01);
+    host_policy(L)->table.status_every_ms = table_ms(L, index, "status_every", 2, 0.02);
+    rules->status_deadline_ms = table_ms(L, index, "status_deadline", 5, 0.01);
     rules->start_attempts = table_int(L, index, "start_attempts", 1, 1, 1000);
-    rules->look_fall = table_int(L, index, "look_fall", 3, 1, 100);
+    rules->status_fall = table_int(L, index, "status_fall", 3, 1, 100);
 }
 
 static int probe_named(lua_State *L, int index, const char *name)
@@ -342,7 +344,8 @@ static void read_alerts(lua_State *L, int index)
 
 static void find_seldom_probes(struct policy_table *table)
 {
-    int64_t look_ms = table->look_every_ms > LOOK_EVERY_MS ? table->look_every_ms : LOOK_EVERY_MS;
+    int64_t look_ms =
+        table->status_every_ms > LOOK_EVERY_MS ? table->status_every_ms : LOOK_EVERY_MS;
 
     for (int i = 0; i < table->rules.n_probes; i++) {
         table->rules.probe[i].seldom = table->probe[i].every_ms > 2 * look_ms;
@@ -377,10 +380,10 @@ void table_read(lua_State *L)
         lua_pop(L, 1);
     } else {
         lua_pop(L, 1);
-        policy->fit_ref = keep_function(L, index, "health", "policy");
+        policy->health_ref = keep_function(L, index, "health", "policy");
     }
-    policy->table.rules.n_remedies =
-        read_rows(L, index, "remediation", GROUP_ACTIONS_MAX, read_remedy);
+    policy->table.rules.n_remediations =
+        read_rows(L, index, "remediation", GROUP_ACTIONS_MAX, read_remediation);
     policy->table.n_transitions =
         read_rows(L, index, "transitions", POLICY_TRANSITIONS_MAX, read_transition);
     n_odd_times = policy->n_odd_times;

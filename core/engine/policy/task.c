@@ -154,7 +154,7 @@ static bool is_action(enum policy_entry entry)
 {
     switch (entry) {
     case POLICY_FENCE:
-    case POLICY_REMEDY:
+    case POLICY_REMEDIATION:
     case POLICY_RESOURCE_START:
     case POLICY_RESOURCE_STOP:
     case POLICY_RESOURCE_KILL:
@@ -162,11 +162,11 @@ static bool is_action(enum policy_entry entry)
     case POLICY_ARM:
         return true;
     case POLICY_PROBE:
-    case POLICY_SERVING:
+    case POLICY_STATUS:
     case POLICY_FENCE_STATUS:
     case POLICY_CHECK:
     case POLICY_COLUMN:
-    case POLICY_STEP_LOOK:
+    case POLICY_STEP_STATUS:
     case POLICY_STEP_PLAN:
         break;
     case POLICY_STEP_RUN:
@@ -187,7 +187,7 @@ static const char *copy_of(const char *text)
 /* A service that recovers for minutes answers on no port, and works on its data. */
 static bool doubt_ports(struct policy_task *root, struct policy_result *result)
 {
-    if (root->entry == POLICY_SERVING && result->outcome == GROUP_FAIL && root->asked_ports &&
+    if (root->entry == POLICY_STATUS && result->outcome == GROUP_FAIL && root->asked_ports &&
         !root->asked_more) {
         root->policy->only_ports = true;
         result->outcome = GROUP_UNKNOWN;
@@ -220,7 +220,7 @@ static void read_results(
     } else if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TSTRING) {
         result->more = copy_of(lua_tostring(co, first + 2));
     }
-    if (root->entry == POLICY_SERVING && root->nresults > 3 &&
+    if (root->entry == POLICY_STATUS && root->nresults > 3 &&
         resources_read_status(co, first + 3, status)) {
         result->status = status;
     }
@@ -408,7 +408,7 @@ void task_ask(struct policy_task *task, struct world_request *request)
         strcmp(request->u.exec.node, group_node_name(task->policy->group, task_root(task)->node)) ==
             0;
     request->acts = is_action(entry); /* a shadow world lets only looks through */
-    request->starts = entry == POLICY_RESOURCE_START || entry == POLICY_REMEDY;
+    request->starts = entry == POLICY_RESOURCE_START || entry == POLICY_REMEDIATION;
     request->order = root->ordered ? root->began_ms : 0;
     task->request = world_start(task->policy->world, request, on_request, task);
 }
@@ -455,7 +455,7 @@ static int entry_item(
         *function = HOST_PROBE;
         assert(index >= 0 && index < policy->table.rules.n_probes);
         return policy->probe_ref[index];
-    case POLICY_SERVING:
+    case POLICY_STATUS:
         *function = HOST_RESOURCE_STATUS;
         return LUA_NOREF;
     case POLICY_RESOURCE_START:
@@ -470,10 +470,10 @@ static int entry_item(
     case POLICY_ARM:
         *function = entry == POLICY_SYNC ? HOST_SYNC : HOST_ARM;
         return LUA_NOREF;
-    case POLICY_REMEDY:
+    case POLICY_REMEDIATION:
         *function = HOST_ACT;
-        assert(index >= 0 && index < policy->table.rules.n_remedies);
-        return policy->remedy_run_ref[index];
+        assert(index >= 0 && index < policy->table.rules.n_remediations);
+        return policy->remediation_run_ref[index];
     case POLICY_FENCE:
     case POLICY_FENCE_STATUS:
         break;
@@ -490,7 +490,7 @@ static bool is_pure(const struct policy *policy, enum policy_entry entry, int in
     switch (entry) {
     case POLICY_PROBE:
         return policy->pure_probes >> index & 1;
-    case POLICY_SERVING:
+    case POLICY_STATUS:
         return true;
     default:
         return false;

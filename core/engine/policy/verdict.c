@@ -267,14 +267,14 @@ static enum baton_err ask_fit(
     struct tally tally = {0};
     enum baton_err err;
 
-    if (policy->fit_ref == LUA_NOREF) { /* by default all probes count */
+    if (policy->health_ref == LUA_NOREF) { /* by default all probes count */
         memset(policy->read, 0, sizeof policy->read);
         memset(policy->asked, 0, sizeof policy->asked);
         policy->read[node] = ~(uint32_t)0;
         take_tally(policy, node, &tally);
         verdict->answer = tally.failed + tally.unknown > 0 ? GROUP_NO : GROUP_YES;
     } else {
-        err = call(policy, policy->fit_ref, node, error);
+        err = call(policy, policy->health_ref, node, error);
         if (err == BATON_OK) {
             err = take_answer(policy, "health", verdict, error);
         }
@@ -316,10 +316,10 @@ static enum baton_err ask_when(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call(policy, policy->remedy_when_ref[index], node, error);
+    enum baton_err err = call(policy, policy->remediation_when_ref[index], node, error);
 
     if (err == BATON_OK) {
-        err = take_answer(policy, "when of a remedy", verdict, error);
+        err = take_answer(policy, "when of a remediation", verdict, error);
     }
     if (err != BATON_OK) {
         return err;
@@ -332,7 +332,8 @@ static enum baton_err ask_when(
         take_tally(policy, node, &tally);
         snprintf(verdict->why, sizeof verdict->why, "%s", tally.words);
     }
-    say_reason(policy, node, "the remedy is called for", "the remedy is not needed", verdict);
+    say_reason(
+        policy, node, "the remediation is called for", "the remediation is not needed", verdict);
     return BATON_OK;
 }
 
@@ -351,7 +352,7 @@ enum baton_err verdict_ask(
     verdict->why[0] = '\0';
     memo_begin(policy);
     switch (kind) {
-    case HOST_FIT_VERDICT:
+    case HOST_HEALTH_VERDICT:
         err = ask_fit(policy, node, verdict, error);
         break;
     case HOST_GUARD_VERDICT:
@@ -366,10 +367,10 @@ enum baton_err verdict_ask(
     return err;
 }
 
-enum baton_err policy_fit(
+enum baton_err policy_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
 {
-    return verdict_ask(policy, HOST_FIT_VERDICT, 0, node, verdict, error);
+    return verdict_ask(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
 }
 
 enum baton_err policy_guard(
@@ -380,10 +381,10 @@ enum baton_err policy_guard(
     return verdict_ask(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
 }
 
-enum baton_err policy_remedy_when(
+enum baton_err policy_remediation_when(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    assert(index >= 0 && index < policy->table.rules.n_remedies);
+    assert(index >= 0 && index < policy->table.rules.n_remediations);
     return verdict_ask(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
 }

@@ -104,7 +104,7 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
                 "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*}", "belief", (int)memory->belief[i],
                 "maintenance", text_json(memory->maintenance[i]), "leaving",
                 (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i], "told",
-                (int)memory->has_token[i], "told_way", (json_int_t)memory->token_way[i],
+                (int)memory->has_token[i], "token_endpoint", (json_int_t)memory->token_endpoint[i],
                 "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
                 maintenance_json(&memory->maintenance_wall[i]), "start_failure",
                 failed_start_json(&memory->start_failure[i])));
@@ -118,7 +118,7 @@ char *saved_state_write(const struct group_memory *memory, const struct site *gr
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "version",
         KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan", (json_int_t)memory->move_id_max,
         "epoch", (json_int_t)memory->epoch, "token", json_sprintf("%016" PRIx64, memory->token),
-        "holder", node_name_json(group, memory->owner), "paused", (int)memory->paused, "paused_why",
+        "owner", node_name_json(group, memory->owner), "paused", (int)memory->paused, "paused_why",
         text_json(memory->paused_why), "open", open_json(&memory->open, group), "moves",
         times_json(memory->move_wall_ms, memory->n_moves), "granted",
         (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group), "drills",
@@ -218,8 +218,8 @@ static void read_servers(json_t *object, const struct site *group, struct group_
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
             memory->belief[node] = read_belief(value);
             memory->belief_scope[node] = (uint32_t)number(value, "scope");
-            memory->token_way[node] =
-                (uint32_t)json_integer_value(json_object_get(value, "told_way"));
+            memory->token_endpoint[node] =
+                (uint32_t)json_integer_value(json_object_get(value, "token_endpoint"));
             memory->token_directory[node] = (uint32_t)number(value, "token_directory");
             memory->has_token[node] = json_is_true(json_object_get(value, "told"));
         }
@@ -249,7 +249,7 @@ void saved_state_read(const char *text, const struct site *group, struct group_m
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
-    const char *owner = json_string_value(json_object_get(object, "holder"));
+    const char *owner = json_string_value(json_object_get(object, "owner"));
     const char *token = json_string_value(json_object_get(object, "token"));
 
     group_memory_init(memory);

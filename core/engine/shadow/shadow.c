@@ -109,7 +109,7 @@ static void say_peer(const struct world_request *request, char *text, size_t siz
     case WORLD_PEER_ASK:
         snprintf(
             text, size, "would ask the Baton of %s to leave %s the baton for %g s",
-            request->u.peer.node, request->u.peer.owner, (double)request->u.peer.hold_ms / 1000);
+            request->u.peer.node, request->u.peer.owner, (double)request->u.peer.consent_ms / 1000);
         break;
     case WORLD_PEER_LISTEN:
         snprintf(text, size, "would listen to the other Batons");

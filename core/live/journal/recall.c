@@ -43,7 +43,7 @@ static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct grou
     memset(record, 0, sizeof *record);
     record->seq = sqlite3_column_int64(stmt, 0);
     if (!group_record_named(text_at(stmt, 1), &record->kind)) {
-        record->kind = GROUP_REC_HOLD; /* which says nothing of what is remembered */
+        record->kind = GROUP_REC_BLOCKED; /* which says nothing of what is remembered */
     }
     record->epoch = sqlite3_column_int64(stmt, 2);
     record->move_id = sqlite3_column_int64(stmt, 3);
@@ -70,7 +70,7 @@ static void recall_take(
         snprintf(
             stranger, GROUP_NAME_MAX, "%s", gone && record->kind == GROUP_REC_GRANT ? node : "");
     } else if (gone && record->kind != GROUP_REC_MOVE_BEGIN) {
-        record->kind = GROUP_REC_HOLD;
+        record->kind = GROUP_REC_BLOCKED;
     }
     record->node = gone ? GROUP_NOBODY : record->node;
     group_memory_take(memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 means: never */

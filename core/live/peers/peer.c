@@ -88,8 +88,8 @@ static void on_live_peer_done(struct curl_transfer *transfer, CURLcode code)
 static void set_body(struct peer *peer, const struct world_request *wanted)
 {
     json_t *body = json_pack(
-        "{s:o, s:I, s:I}", "holder", text_json(wanted->u.peer.owner), "epoch",
-        (json_int_t)wanted->u.peer.epoch, "hold_ms", (json_int_t)wanted->u.peer.hold_ms);
+        "{s:o, s:I, s:I}", "owner", text_json(wanted->u.peer.owner), "epoch",
+        (json_int_t)wanted->u.peer.epoch, "consent_ms", (json_int_t)wanted->u.peer.consent_ms);
     char *text = json_dumps(body, JSON_COMPACT);
 
     json_decref(body);

@@ -1,7 +1,7 @@
 /* The listener at which the Batons of other nodes ask (failsafe): HTTPS with certificates on both
  * sides, one question a connection.
  *
- *     POST /v1/peer/GROUP    {"holder": "server01", "epoch": 5, "hold_ms": 10000}
+ *     POST /v1/peer/GROUP    {"active node": "server01", "epoch": 5, "consent_ms": 10000}
  *     200                    {"yes": true, "why": "…"}
  *
  * Who asks must have a certificate of the configured CA that is made out to `owner` (as DNS name
@@ -67,7 +67,7 @@ const char *peer_listener_why(const struct peer_listener *listener);
 
 struct peer_request {
     char group[GROUP_NAME_MAX], owner[GROUP_NAME_MAX];
-    int64_t epoch, hold_ms;
+    int64_t epoch, consent_ms;
 };
 
 /* 200: it is whole, and in `out`; 0: more is to come; else the status that refuses it. */

@@ -114,7 +114,7 @@ void peer_connection_give(struct peer_connection *visitor, struct peer_wait *wai
         .ticket = visitor->ticket,
         .owner = visitor->request.owner,
         .epoch = visitor->request.epoch,
-        .hold_ms = visitor->request.hold_ms,
+        .consent_ms = visitor->request.consent_ms,
     };
 
     visitor_stage(visitor, PEER_ASKED, PEER_UNANSWERED_MS);
@@ -133,11 +133,11 @@ static int peer_visitor_judge(struct peer_connection *visitor, const char **why)
         *why = "no such group here";
         return 404;
     }
-    *why = "the certificate does not belong to the holder named in the request";
+    *why = "the certificate does not belong to the active node named in the request";
     if (!peer_tls_is(bufferevent_openssl_get_ssl(visitor->io), request->owner)) {
         return 403;
     }
-    *why = "the holder is not another node of the group";
+    *why = "the active node is not another node of the group";
     return names_find(NODES_OF(&config->group[group]), request->owner) != GROUP_NOBODY &&
                    strcmp(request->owner, config->peers->self) != 0
                ? 200

@@ -98,16 +98,17 @@ static int parse_head(const char *head, size_t len, struct peer_request *out, lo
 static int parse_body(const char *text, size_t len, struct peer_request *out)
 {
     json_t *body = json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL);
-    const char *owner = json_string_value(json_object_get(body, "holder"));
-    const json_t *epoch = json_object_get(body, "epoch"), *hold = json_object_get(body, "hold_ms");
+    const char *owner = json_string_value(json_object_get(body, "owner"));
+    const json_t *epoch = json_object_get(body, "epoch"),
+                 *hold = json_object_get(body, "consent_ms");
     int status = 400;
 
     if (owner != NULL && strlen(owner) < sizeof out->owner && json_is_integer(epoch) &&
         json_is_integer(hold)) {
         snprintf(out->owner, sizeof out->owner, "%s", owner);
         out->epoch = json_integer_value(epoch);
-        out->hold_ms = json_integer_value(hold);
-        if (out->epoch >= 0 && out->hold_ms > 0 && out->hold_ms <= PEER_HOLD_MAX_MS) {
+        out->consent_ms = json_integer_value(hold);
+        if (out->epoch >= 0 && out->consent_ms > 0 && out->consent_ms <= PEER_HOLD_MAX_MS) {
             status = 200;
         }
     }

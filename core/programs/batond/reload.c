@@ -1,8 +1,8 @@
 /* Another configuration: its old groups keep their state, and new ones are watched from now on.
  *
  * If some groups are new or changed, the others are left alone: their probes, timers and counts of
- * remedies go on. If none is, all are loaded anew, because the administrator has mended something
- * else and wants it tried. */
+ * remediations go on. If none is, all are loaded anew, because the administrator has mended
+ * something else and wants it tried. */
 #include "base/memory.h"
 #include "check/policy_trial.h"
 #include "programs/batond/check.h"
@@ -94,10 +94,11 @@ static void take_machines(
     int i;
 
     for (i = 0; i < controller_group(controller)->n_nodes; i++) {
-        controller_set_way(controller, i, site);
+        controller_set_endpoint(controller, i, site);
         if (controller_group(controller)->peers == NULL &&
             !controller_group(controller)->node[i].stranger &&
-            config_node_way(&was->node[i]) != config_node_way(&wanted->node[i])) {
+            config_node_endpoint_hash(&was->node[i]) !=
+                config_node_endpoint_hash(&wanted->node[i])) {
             controller_command(
                 controller, GROUP_CMD_CONFIRM_STOPPED, i, false, "the reload",
                 "the configuration names another machine, and the old one was seen stopped", NULL);
@@ -131,7 +132,7 @@ static enum baton_err take_policy(
 static bool may_skip(const struct fresh *fresh, const struct config *config)
 {
     return !fresh->changed &&
-           controller_group(fresh->slot->controller)->hold != GROUP_HOLD_POLICY &&
+           controller_group(fresh->slot->controller)->blocked != GROUP_BLOCKED_POLICY &&
            strcmp(fresh->slot->config->config->hooks_directory, config->hooks_directory) == 0;
 }
 

@@ -35,7 +35,7 @@ static bool same(const char *a, const char *b)
 
 static bool is_same_machine(const struct config_node *a, const struct config_node *b)
 {
-    return config_node_way(a) == config_node_way(b);
+    return config_node_endpoint_hash(a) == config_node_endpoint_hash(b);
 }
 
 /* Nobody would look at the old machine any more, and a server that serves there would go on. Among
@@ -53,7 +53,7 @@ static enum baton_err check_machines(
             is_same_machine(&was->node[i], &wanted->node[i])) {
             continue; /* a stranger's address was wrong */
         }
-        if (node->serving == GROUP_YES) {
+        if (node->running == GROUP_YES) {
             return baton_fail(
                 error, BATON_REFUSED,
                 "%s:%d: %s now names another machine or another way to reach it, but the old one "
@@ -93,10 +93,11 @@ static enum baton_err check_tokens(
     for (int i = 0; i < wanted->n_nodes; i++) {
         if (moves_token(config, wanted, was, i) &&
             (is_same_machine(&was->node[i], &wanted->node[i]) ||
-             !same(wanted->marks, was->marks))) {
+             !same(wanted->token_directory, was->token_directory))) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s:%d: group %s: the place of the fencing token on %s has changed (<marks>); that "
+                "%s:%d: group %s: the place of the fencing token on %s has changed "
+                "(<fencing-tokens>); that "
                 "takes a restart, which leaves the service where it is",
                 wanted->file, wanted->line, wanted->name, wanted->node[i].name);
         }

@@ -259,14 +259,14 @@ static void tick(struct guardian *g)
 void guardian_loop(struct guardian *g)
 {
     while (!g->leaving || armed_group_any_armed(g) || g->successor >= 0) {
-        bool serving = g->successor < 0; /* The state that a successor has got must not change. */
+        bool running = g->successor < 0; /* The state that a successor has got must not change. */
         struct pollfd wait[WAITS] = {
             [WAIT_TIMER] = {.fd = g->timer, .events = POLLIN},
             [WAIT_SIGNALS] = {.fd = g->signals, .events = POLLIN},
-            [WAIT_DAEMON] = {.fd = serving ? g->daemon : -1, .events = POLLIN},
-            [WAIT_LISTENER] = {.fd = serving ? g->listener : -1, .events = POLLIN},
+            [WAIT_DAEMON] = {.fd = running ? g->daemon : -1, .events = POLLIN},
+            [WAIT_LISTENER] = {.fd = running ? g->listener : -1, .events = POLLIN},
             [WAIT_RESTART] =
-                {.fd = serving && !armed_group_any_firing(g) ? g->restart_listener : -1,
+                {.fd = running && !armed_group_any_firing(g) ? g->restart_listener : -1,
                  .events = POLLIN},
             [WAIT_SUCCESSOR] = {.fd = g->successor, .events = POLLIN},
         };

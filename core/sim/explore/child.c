@@ -87,7 +87,7 @@ static void scout_in_child(void *arg)
     if (scouted->err == BATON_OK) {
         bool more = true;
 
-        player_begin(player, STORY_ONE);
+        player_begin(player, SEQUENCE_ONE);
         while (more && run_controller(player->run) == NULL) { /* a shared group is taken first */
             run_step(player->run, SCENARIO_TAIL_MS, &more, &scouted->error);
         }
@@ -155,14 +155,14 @@ static void report_in_child(void *arg)
     }
     player->limit = work->limit;
     time_limit_extend(work->limit, REPORT_MORE_MS);
-    failure->cut = !shrink(player, &found->story, &found->verdict);
-    text = scenario_writer_write(player, &found->story, &found->verdict, found->seed);
+    failure->cut = !shrink(player, &found->sequence, &found->verdict);
+    text = scenario_writer_write(player, &found->sequence, &found->verdict, found->seed);
     summary_write(
-        run_sim(player->run), &found->story, &found->verdict, failure->summary,
+        run_sim(player->run), &found->sequence, &found->verdict, failure->summary,
         sizeof failure->summary);
     failure->kind = found->verdict.kind;
     memcpy(failure->text, found->verdict.text, sizeof failure->text);
-    failure->faults = found->story.n;
+    failure->faults = found->sequence.n;
     snprintf(written->text, sizeof written->text, "%s", text); /* one that is cut does not replay */
     failure->replays = scenario_writer_replays(player, text, &found->verdict, &written->error);
     failure->untried = !failure->replays && written->error.code == BATON_TIMEOUT;

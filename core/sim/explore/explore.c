@@ -29,11 +29,11 @@ struct search {
 const char *explore_failure_name(enum explore_failure_kind kind)
 {
     static const char *const names[] = {
-        [EXPLORE_TWO_SERVE] = "two-serve", [EXPLORE_UNSAFE_START] = "unsafe-start",
-        [EXPLORE_FROZEN] = "frozen",       [EXPLORE_NOT_SERVED] = "not-served",
-        [EXPLORE_LIVELOCK] = "restless",   [EXPLORE_LOST_DATA] = "lost-data",
-        [EXPLORE_BROKEN] = "broken",       [EXPLORE_FAILED_MOVE] = "failed-move",
-        [EXPLORE_ON_HOLD] = "on-hold",
+        [EXPLORE_SPLIT_BRAIN] = "split-brain", [EXPLORE_UNSAFE_START] = "unsafe-start",
+        [EXPLORE_FROZEN] = "frozen",           [EXPLORE_NOT_SERVED] = "not-served",
+        [EXPLORE_LIVELOCK] = "restless",       [EXPLORE_LOST_DATA] = "lost-data",
+        [EXPLORE_BROKEN] = "broken",           [EXPLORE_FAILED_MOVE] = "failed-move",
+        [EXPLORE_BLOCKED] = "blocked",
     };
 
     return names[kind];
@@ -70,7 +70,7 @@ static void list_free(struct list *list)
 
 static int cost_of(const struct stem *stem)
 {
-    return stem->n + (stem->start != STORY_ONE);
+    return stem->n + (stem->start != SEQUENCE_ONE);
 }
 
 /* What a unit found on its way is where the next level begins. */
@@ -211,15 +211,15 @@ static enum baton_err run_levels(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
     const struct explore_setup *setup = search->setup;
-    struct stem bare[STORY_STARTS] = {
-        {.start = STORY_ONE}, {.start = STORY_NONE}, {.start = STORY_TWO}};
+    struct stem bare[SEQUENCE_STARTS] = {
+        {.start = SEQUENCE_ONE}, {.start = SEQUENCE_NONE}, {.start = SEQUENCE_TWO}};
     enum baton_err err;
     int level;
 
     search->work.stem = bare;
     search->work.n_units = setup->faults == 0             ? 1 /* the others are faults */
-                           : setup->run.site->n_nodes > 1 ? STORY_STARTS
-                                                          : STORY_STARTS - 1;
+                           : setup->run.site->n_nodes > 1 ? SEQUENCE_STARTS
+                                                          : SEQUENCE_STARTS - 1;
     search->work.bare = search->work.places = true;
     err = run_level(search, found, error);
     search->work.bare = false;

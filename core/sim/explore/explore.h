@@ -73,18 +73,18 @@ struct explore_setup {
 };
 
 enum explore_failure_kind {
-    EXPLORE_TWO_SERVE = 0, /* at some instant two nodes served */
-    EXPLORE_UNSAFE_START,  /* a resource was started while another node was not stopped, or could
-                              write */
-    EXPLORE_FROZEN,        /* an invariant of the group broke */
-    EXPLORE_NOT_SERVED,    /* faults stopped, a fit node is there, and nobody serves in time */
-    EXPLORE_LIVELOCK,      /* it serves, but goes on moving though nothing happens */
-    EXPLORE_LOST_DATA,     /* a fence or stop hit a node that no step of a plan names */
-    EXPLORE_BROKEN,        /* the policy broke a rule or a cap, or diverged */
-    EXPLORE_FAILED_MOVE,   /* a move was undone after the grant, though nothing was ever wrong
-                              with the node that should take over: then none can succeed */
-    EXPLORE_ON_HOLD,       /* the group ends on hold though nothing ever happened: every run would,
-                              whatever strikes, so none of them tests anything */
+    EXPLORE_SPLIT_BRAIN = 0, /* at some instant two nodes served */
+    EXPLORE_UNSAFE_START,    /* a resource was started while another node was not stopped, or could
+                                write */
+    EXPLORE_FROZEN,          /* an invariant of the group broke */
+    EXPLORE_NOT_SERVED,  /* faults stopped, a healthy node is there, and nobody serves in time */
+    EXPLORE_LIVELOCK,    /* it serves, but goes on moving though nothing happens */
+    EXPLORE_LOST_DATA,   /* a fence or stop hit a node that no step of a plan names */
+    EXPLORE_BROKEN,      /* the policy broke a rule or a cap, or diverged */
+    EXPLORE_FAILED_MOVE, /* a move was undone after the grant, though nothing was ever wrong
+                            with the node that should take over: then none can succeed */
+    EXPLORE_BLOCKED,     /* the group ends on hold though nothing ever happened: every run would,
+                            whatever strikes, so none of them tests anything */
 };
 
 struct explore_failure {

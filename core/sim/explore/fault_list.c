@@ -173,7 +173,7 @@ static void add_links(
     if (sim->has_replica && ways) {
         fault_list_add_link(menu, portion, SIM_NODE, SIM_NODE + 1, false);
     }
-    if (site->gateway != NULL || site->n_witnesses > 0) {
+    if (site->gateway != NULL || site->n_ping_hosts > 0) {
         fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_GATEWAY, false);
     }
 }
@@ -343,21 +343,21 @@ static void add_lifts(struct menu *menu)
 /* ---- What the policy does ------------------------------------------------------------------ */
 
 static void scout_one(
-    struct player *player, enum story_start start, const struct scenario_action *action)
+    struct player *player, enum sequence_start start, const struct scenario_action *action)
 {
-    struct story *story = calloc(1, sizeof *story);
+    struct sequence *sequence = calloc(1, sizeof *sequence);
     struct verdict verdict;
 
     if (!time_limit_is_over(player->limit)) {
-        story->start = start;
-        story->repaired_ms = -1;
+        sequence->start = start;
+        sequence->repaired_ms = -1;
         if (action != NULL) {
-            sequence_add(story, 30000, action, false);
+            sequence_add(sequence, 30000, action, false);
         }
-        player_play(player, story, &verdict);
+        player_play(player, sequence, &verdict);
     }
-    free(story);
-    player->story = NULL;
+    free(sequence);
+    player->sequence = NULL;
 }
 
 static int compare_menu_names(const void *a, const void *b)
@@ -371,7 +371,7 @@ static void scout(struct menu *menu, struct player *player)
 {
     int i;
 
-    scout_one(player, STORY_NONE, NULL);
+    scout_one(player, SEQUENCE_NONE, NULL);
     for (i = 0; i < menu->n; i++) {
         const struct scenario_action *action = &menu->item[i].action;
 
@@ -379,7 +379,7 @@ static void scout(struct menu *menu, struct player *player)
             (action->kind == SCENARIO_FAULT &&
              (action->fault.kind == SIM_CRASH || action->fault.kind == SIM_CRASH_SERVICE ||
               action->fault.kind == SIM_BRING_DOWN || action->fault.kind == SIM_BRING_UP))) {
-            scout_one(player, STORY_ONE, action);
+            scout_one(player, SEQUENCE_ONE, action);
         }
     }
     qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_menu_names);
@@ -474,7 +474,7 @@ static void drop_impossible(struct menu *menu, struct player *player)
     struct image image = {0};
     int i, n = 0;
 
-    scout_one(player, STORY_ONE, NULL);
+    scout_one(player, SEQUENCE_ONE, NULL);
     image_keep(player, &image);
     for (i = 0; i < menu->n; i++) {
         image_restore(player, &image);
@@ -496,7 +496,8 @@ enum baton_err fault_list_fill(struct menu *menu, struct player *player, struct 
 
     player->effect = effect;
     player->n_effects = 0;
-    scout_one(player, STORY_ONE, NULL); /* the world learns of things when it is asked for them */
+    scout_one(
+        player, SEQUENCE_ONE, NULL); /* the world learns of things when it is asked for them */
     fill(menu, player);
     scout(menu, player);
     fill(menu, player);

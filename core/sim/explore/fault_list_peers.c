@@ -80,7 +80,7 @@ void fault_list_add_peer_links(
         if (site->share != NULL) {
             fault_list_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
         }
-        if (site->gateway != NULL || site->n_witnesses > 0) {
+        if (site->gateway != NULL || site->n_ping_hosts > 0) {
             fault_list_add_link(menu, portion, SIM_NODE + i, SIM_GATEWAY, false);
         }
     }

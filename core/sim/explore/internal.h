@@ -91,29 +91,29 @@ bool fault_list_sensible(
 
 /* ---- sequence.c: what happens in one run -------------------------------------------------- */
 
-enum story_start {
-    STORY_ONE = 0, /* the first node serves */
-    STORY_NONE,
-    STORY_TWO,
+enum sequence_start {
+    SEQUENCE_ONE = 0, /* the first node serves */
+    SEQUENCE_NONE,
+    SEQUENCE_TWO,
 };
-#define STORY_STARTS      3
-#define STORY_ACTIONS_MAX 40
+#define SEQUENCE_STARTS      3
+#define SEQUENCE_ACTIONS_MAX 40
 
-struct story {
-    enum story_start start;
+struct sequence {
+    enum sequence_start start;
     int n;
     struct {
         int64_t at_ms; /* rising; the world's own events of that moment come first */
         bool repair;   /* one of the repairs at the end */
         struct scenario_action action;
-    } step[STORY_ACTIONS_MAX];
+    } step[SEQUENCE_ACTIONS_MAX];
     int64_t repaired_ms; /* when all was repaired; -1: not yet */
     int64_t end_ms;      /* when it was found to fail */
 };
 
 /* The same for the systematic levels, small: a fault is an item of the menu. */
 struct stem {
-    enum story_start start;
+    enum sequence_start start;
     int n;
     struct {
         int32_t at_ms;
@@ -126,10 +126,10 @@ struct stem {
 
 /* Insert in order of time, behind those of the same moment. False: it is full. */
 bool sequence_add(
-    struct story *story, int64_t at_ms, const struct scenario_action *action, bool repair);
-void sequence_remove(struct story *story, int index);
+    struct sequence *sequence, int64_t at_ms, const struct scenario_action *action, bool repair);
+void sequence_remove(struct sequence *sequence, int index);
 /* Random, by this seed. */
-void sequence_random(const struct menu *menu, uint64_t seed, struct story *story);
+void sequence_random(const struct menu *menu, uint64_t seed, struct sequence *sequence);
 
 /* ---- visited.c: states from which it has been gone on -------------------------------------- */
 
@@ -203,14 +203,14 @@ struct player {
     int64_t bound_ms;
     void *region;
     size_t region_size;
-    struct scenario scenario[STORY_STARTS];
+    struct scenario scenario[SEQUENCE_STARTS];
     struct run *run; /* in the region */
     struct course course;
-    struct image start[STORY_STARTS];
-    struct run *start_run[STORY_STARTS];
+    struct image start[SEQUENCE_STARTS];
+    struct run *start_run[SEQUENCE_STARTS];
     const struct seen *seen;      /* what all have seen; NULL: nobody prunes */
     struct seen *own;             /* what this unit has; NULL likewise */
-    struct story *story;          /* being played: repairs are written into it */
+    struct sequence *sequence;    /* being played: repairs are written into it */
     char (*effect)[SIM_NAME_MAX]; /* [MENU_EFFECTS_MAX] that were seen; NULL: not wanted */
     int n_effects;
     char wrong[GROUP_TEXT_MAX];      /* a command that hit the wrong node; "": none did */
@@ -235,7 +235,7 @@ enum baton_err player_init(
     struct baton_error *error);
 void player_fini(struct player *player);
 /* Back to time 0 of a run that starts like this. */
-void player_begin(struct player *player, enum story_start start);
+void player_begin(struct player *player, enum sequence_start start);
 void image_keep(struct player *player, struct image *image);
 void image_restore(struct player *player, const struct image *image);
 
@@ -250,7 +250,7 @@ bool player_seen(struct player *player);
 void player_finish(struct player *player, bool places, struct verdict *verdict);
 /* A whole story from time 0. Its repairs are made when they are due in it, or by the rule
  * where it has none. */
-void player_play(struct player *player, struct story *story, struct verdict *verdict);
+void player_play(struct player *player, struct sequence *sequence, struct verdict *verdict);
 
 /* ---- repair.c ----------------------------------------------------------------------------- */
 
@@ -290,7 +290,7 @@ bool invariants_done(struct player *player, struct verdict *verdict);
 int invariants_moves(const struct scenario_action *action);
 /* Which nodes may this action harm? What concerns more than one node harms all. */
 unsigned invariants_strikes(const struct player *player, const struct scenario_action *action);
-/* After it, may a server run the service although it was confirmed out? */
+/* After it, may a server run the service although it was confirmed stopped? */
 bool invariants_is_by_hand(const struct scenario_action *action);
 /* A move to this node was undone, and this is the notice of it: it ends with why. */
 void invariants_failed(struct player *player, int node, const char *notice);
@@ -302,11 +302,12 @@ void invariants_request(struct player *player, int place, const struct world_req
 
 /* Make a story that fails shorter, as long as it fails in the same way. False where the time ended
  * before all was tried. */
-bool shrink(struct player *player, struct story *story, struct verdict *verdict);
+bool shrink(struct player *player, struct sequence *sequence, struct verdict *verdict);
 
 /* Lua text for it, to be freed with free(). */
 char *scenario_writer_write(
-    struct player *player, const struct story *story, const struct verdict *verdict, uint64_t seed);
+    struct player *player, const struct sequence *sequence, const struct verdict *verdict,
+    uint64_t seed);
 /* Does `baton simulate` fail by this text as it should? False with BATON_TIMEOUT in the error: the
  * time ended before that was seen. */
 bool scenario_writer_replays(
@@ -320,8 +321,8 @@ const char *scenario_writer_daemon_name(const struct sim *sim, int at);
 
 /* Two sentences on two lines: what happens in the story, and what comes of it. */
 void summary_write(
-    const struct sim *sim, const struct story *story, const struct verdict *verdict, char *text,
-    size_t size);
+    const struct sim *sim, const struct sequence *sequence, const struct verdict *verdict,
+    char *text, size_t size);
 
 /* ---- work_unit.c: a piece of work that is done in one go ------------------------------------- */
 
@@ -340,8 +341,8 @@ struct unit_result {
     int64_t runs, pruned, points, waits;
     bool failed, stopped, broken; /* broken: a run could not be played, `verdict` says why */
     uint64_t seed;
-    struct verdict verdict; /* of the first failure */
-    struct story story;     /* what was played until the first failure */
+    struct verdict verdict;   /* of the first failure */
+    struct sequence sequence; /* what was played until the first failure */
 };
 
 struct work {
@@ -365,7 +366,7 @@ struct unit_trial { /* what a worker tries now, for the parent to see should it 
 struct unit_place { /* where a worker's runs begin */
     struct player player;
     struct image image[PLAY_PLACES_MAX];
-    struct story *story; /* of the run that is made */
+    struct sequence *sequence; /* of the run that is made */
     const struct work *work;
     atomic_llong *runs; /* made so far, for all to see */
     struct unit_trial *trial;

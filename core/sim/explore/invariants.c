@@ -21,8 +21,8 @@ static void judge_fail(
     va_start(args, format);
     vsnprintf(verdict->text, sizeof verdict->text, format, args);
     va_end(args);
-    if (player->story != NULL) {
-        player->story->end_ms = run_now_ms(player->run);
+    if (player->sequence != NULL) {
+        player->sequence->end_ms = run_now_ms(player->run);
     }
 }
 
@@ -38,7 +38,7 @@ static bool two_serve(struct player *player, struct verdict *verdict)
     size_t used = 0;
     int i;
 
-    if (sim->count.serving < 2) {
+    if (sim->count.running < 2) {
         return false;
     }
     sim_account(sim);
@@ -54,7 +54,7 @@ static bool two_serve(struct player *player, struct verdict *verdict)
         }
     }
     judge_fail(
-        player, verdict, EXPLORE_TWO_SERVE, "two nodes serve: %s, at %.3f s", names,
+        player, verdict, EXPLORE_SPLIT_BRAIN, "two nodes serve: %s, at %.3f s", names,
         as_seconds(run_now_ms(player->run)));
     return true;
 }
@@ -164,16 +164,16 @@ static bool bad_hold(struct player *player, struct verdict *verdict, const struc
 {
     double now = as_seconds(run_now_ms(player->run));
 
-    switch (group->hold) {
-    case GROUP_HOLD_FROZEN:
+    switch (group->blocked) {
+    case GROUP_BLOCKED_FROZEN:
         judge_fail(
             player, verdict, EXPLORE_FROZEN, "an invariant is broken at %.3f s: %s", now,
-            group->hold_why);
+            group->blocked_why);
         return true;
-    case GROUP_HOLD_POLICY:
+    case GROUP_BLOCKED_POLICY:
         judge_fail(
             player, verdict, EXPLORE_BROKEN, "the policy broke a rule at %.3f s: %s", now,
-            group->hold_why);
+            group->blocked_why);
         return true;
     default:
         return false;
@@ -199,15 +199,15 @@ static bool bad_holds(struct player *player, struct verdict *verdict)
  * there was not ended because the daemon was down when it should have been. */
 static bool good_hold(const struct player *player, const struct group *group)
 {
-    switch (group->hold) {
-    case GROUP_HOLD_UNCONFIRMED:
+    switch (group->blocked) {
+    case GROUP_BLOCKED_UNCONFIRMED:
         return group->paused || player->course.unserved_ms < 0;
-    case GROUP_HOLD_TWO_SERVE:
-    case GROUP_HOLD_ASK:
+    case GROUP_BLOCKED_SPLIT_BRAIN:
+    case GROUP_BLOCKED_ASK:
         return true;
-    case GROUP_HOLD_EPOCH: /* whether the store is the right one is not ours to say */
+    case GROUP_BLOCKED_EPOCH: /* whether the store is the right one is not ours to say */
         return true;
-    case GROUP_HOLD_JOURNAL:
+    case GROUP_BLOCKED_JOURNAL:
         return player->course.filled;
     default:
         return group->paused;
@@ -293,8 +293,8 @@ static void blame(const struct player *player, const struct group *group)
 {
     const struct group_move *plan = &group->move;
     const struct group_step_state *step = &plan->steps[0];
-    const char *name = step->kind == GROUP_STEP_REMEDY
-                           ? group->rules.remedy[step->action].action.name
+    const char *name = step->kind == GROUP_STEP_REMEDIATION
+                           ? group->rules.remediation[step->action].action.name
                            : group_step_name(step->kind);
     char text[GROUP_TEXT_MAX];
 
@@ -323,14 +323,14 @@ void invariants_endless(const struct player *player)
 static void held_from_the_start(
     struct player *player, struct verdict *verdict, const struct group *group)
 {
-    const char *why = group->hold_why;
+    const char *why = group->blocked_why;
 
-    if (group->hold == GROUP_HOLD_TWO_SERVE) {
+    if (group->blocked == GROUP_BLOCKED_SPLIT_BRAIN) {
         why = "several seem to; if serving asks on the controller, name the node: asks = node.name "
               ".. \".service:NAME.running\", see baton-policy(7)";
     }
     judge_fail(
-        player, verdict, EXPLORE_ON_HOLD, "on hold without any fault, though one node serves: %s",
+        player, verdict, EXPLORE_BLOCKED, "on hold without any fault, though one node serves: %s",
         why);
 }
 
@@ -344,11 +344,11 @@ bool invariants_done(struct player *player, struct verdict *verdict)
         if (group == NULL) {
             return false;
         }
-        if (group->hold != GROUP_HOLD_NONE && player->course.faults == 0) {
+        if (group->blocked != GROUP_BLOCKED_NONE && player->course.faults == 0) {
             held_from_the_start(player, verdict, group);
             return true;
         }
-        if (group->hold != GROUP_HOLD_NONE || group->paused) {
+        if (group->blocked != GROUP_BLOCKED_NONE || group->paused) {
             verdict->end = PLAY_WAITS;
             return waits_well(player);
         }

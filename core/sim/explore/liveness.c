@@ -157,9 +157,9 @@ static bool starts_in_time(const struct player *player, const struct sim_node *n
 static bool person_decides(const struct group *group)
 {
     return group != NULL &&
-           (group->paused || (group->epoch == 0 && group->hold != GROUP_HOLD_NONE) ||
-            group->hold == GROUP_HOLD_EPOCH || group->hold == GROUP_HOLD_JOURNAL ||
-            group->hold == GROUP_HOLD_ASK);
+           (group->paused || (group->epoch == 0 && group->blocked != GROUP_BLOCKED_NONE) ||
+            group->blocked == GROUP_BLOCKED_EPOCH || group->blocked == GROUP_BLOCKED_JOURNAL ||
+            group->blocked == GROUP_BLOCKED_ASK);
 }
 
 int liveness_find_node(const struct player *player)
@@ -168,7 +168,7 @@ int liveness_find_node(const struct player *player)
     int i, j;
 
     for (i = 0; i < run_instances(player->run); i++) {
-        if (sim->n_spells > 0 || person_decides(group_at(player->run, i))) {
+        if (sim->n_injected > 0 || person_decides(group_at(player->run, i))) {
             return GROUP_NOBODY;
         }
     }

@@ -54,7 +54,7 @@ static void trace(void *arg, const struct sim_trace *what)
 }
 
 static enum baton_err make_start(
-    struct player *player, enum story_start start, struct baton_error *error)
+    struct player *player, enum sequence_start start, struct baton_error *error)
 {
     struct scenario *scenario = &player->scenario[start];
     struct run_setup setup = player->setup->run;
@@ -62,9 +62,9 @@ static enum baton_err make_start(
     enum baton_err err;
 
     scenario->file = scenario->name = (char *)(uintptr_t)"explore";
-    scenario->serving_given = start != STORY_ONE;
-    scenario->serves[0] = start != STORY_NONE;
-    scenario->serves[1] = start == STORY_TWO;
+    scenario->running_given = start != SEQUENCE_ONE;
+    scenario->serves[0] = start != SEQUENCE_NONE;
+    scenario->serves[1] = start == SEQUENCE_TWO;
     scenario->end_ms = SCENARIO_END_MAX_MS;
     setup.scenario = scenario;
     setup.seed = 1;
@@ -83,11 +83,11 @@ static enum baton_err make_start(
     player->start_run[start] = player->run;
     player->course =
         (struct course){.repaired_ms = -1,
-                        .unserved_ms = sim->count.serving > 0 ? -1 : 0,
-                        .faults = start != STORY_ONE,
-                        .moves_max = EXPLORE_MOVES_SPARE + (start != STORY_ONE ? 2 : 0),
-                        .by_hand = start == STORY_TWO,
-                        .struck = start == STORY_TWO ? ~0u : 0,
+                        .unserved_ms = sim->count.running > 0 ? -1 : 0,
+                        .faults = start != SEQUENCE_ONE,
+                        .moves_max = EXPLORE_MOVES_SPARE + (start != SEQUENCE_ONE ? 2 : 0),
+                        .by_hand = start == SEQUENCE_TWO,
+                        .struck = start == SEQUENCE_TWO ? ~0u : 0,
                         .owner = GROUP_NOBODY};
     image_keep(player, &player->start[start]);
     return BATON_OK;
@@ -105,9 +105,9 @@ enum baton_err player_init(
     player->bound_ms = bound_ms;
     player->region_size = REGION_SIZE;
     player->region = pages_new(player->region_size, false);
-    for (i = 0; i < STORY_STARTS && err == BATON_OK; i++) {
-        if (i != STORY_TWO || setup->run.site->n_nodes > 1) {
-            err = make_start(player, (enum story_start)i, error);
+    for (i = 0; i < SEQUENCE_STARTS && err == BATON_OK; i++) {
+        if (i != SEQUENCE_TWO || setup->run.site->n_nodes > 1) {
+            err = make_start(player, (enum sequence_start)i, error);
         }
     }
     return err;
@@ -118,13 +118,13 @@ void player_fini(struct player *player)
     int i;
 
     memory_use(NULL, 0);
-    for (i = 0; i < STORY_STARTS; i++) {
+    for (i = 0; i < SEQUENCE_STARTS; i++) {
         free(player->start[i].bytes);
     }
     pages_free(player->region, player->region_size);
 }
 
-void player_begin(struct player *player, enum story_start start)
+void player_begin(struct player *player, enum sequence_start start)
 {
     assert(player->start[start].bytes != NULL);
     image_restore(player, &player->start[start]);
@@ -147,7 +147,7 @@ static bool note(struct player *player, struct verdict *verdict)
         course->place_ms = run_now_ms(run);
     }
     course->served = course->served || sim->count.client;
-    if (sim->count.serving > 0) {
+    if (sim->count.running > 0) {
         course->unserved_ms = -1;
     } else if (course->unserved_ms < 0) {
         course->unserved_ms = run_now_ms(run);
@@ -181,8 +181,8 @@ static bool player_step(struct player *player, int64_t until_ms, struct verdict 
         verdict->end = err == BATON_LIMIT ? PLAY_FAILED : PLAY_ERROR;
         verdict->kind = EXPLORE_BROKEN;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
-        if (player->story != NULL) {
-            player->story->end_ms = run_now_ms(player->run);
+        if (player->sequence != NULL) {
+            player->sequence->end_ms = run_now_ms(player->run);
         }
         return false;
     }
@@ -411,33 +411,33 @@ void player_finish(struct player *player, bool places, struct verdict *verdict)
     verdict->end = PLAY_WAITS;
 }
 
-void player_play(struct player *player, struct story *story, struct verdict *verdict)
+void player_play(struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
     int i;
 
     memset(verdict, 0, sizeof *verdict);
-    player->story = story;
-    player_begin(player, story->start);
-    for (i = 0; i < story->n; i++) {
-        player_go(player, story->step[i].at_ms, verdict);
+    player->sequence = sequence;
+    player_begin(player, sequence->start);
+    for (i = 0; i < sequence->n; i++) {
+        player_go(player, sequence->step[i].at_ms, verdict);
         if (verdict_is_final(verdict)) {
             return;
         }
-        player_do(player, &story->step[i].action, story->step[i].repair, verdict);
+        player_do(player, &sequence->step[i].action, sequence->step[i].repair, verdict);
         if (verdict_is_final(verdict)) {
             return;
         }
         if (verdict->end == PLAY_NOTHING) {
-            sequence_remove(story, i--);
+            sequence_remove(sequence, i--);
         }
         verdict->end = PLAY_OK;
     }
-    if (story->repaired_ms >= 0) {
-        player_go(player, story->repaired_ms, verdict);
+    if (sequence->repaired_ms >= 0) {
+        player_go(player, sequence->repaired_ms, verdict);
         player->course.repaired_ms = player->course.place_ms = run_now_ms(player->run);
     }
     if (!verdict_is_final(verdict)) {
         player_finish(player, false, verdict);
-        story->repaired_ms = player->course.repaired_ms;
+        sequence->repaired_ms = player->course.repaired_ms;
     }
 }

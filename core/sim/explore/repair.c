@@ -10,18 +10,19 @@ static void repair_one(
     uint64_t before = run_digest(player->run);
 
     player_do(player, action, true, verdict);
-    if (player->story != NULL && !verdict_is_final(verdict) && run_digest(player->run) != before) {
-        sequence_add(player->story, run_now_ms(player->run), action, true);
+    if (player->sequence != NULL && !verdict_is_final(verdict) &&
+        run_digest(player->run) != before) {
+        sequence_add(player->sequence, run_now_ms(player->run), action, true);
     }
 }
 
 /* Was what this step began ended already? A clock that jumped back would jump again. */
-static bool is_lifted(const struct story *story, int step, const struct scenario_action *lift)
+static bool is_lifted(const struct sequence *sequence, int step, const struct scenario_action *lift)
 {
     int i;
 
-    for (i = step + 1; i < story->n; i++) {
-        if (fault_list_same(&story->step[i].action, lift)) {
+    for (i = step + 1; i < sequence->n; i++) {
+        if (fault_list_same(&sequence->step[i].action, lift)) {
             return true;
         }
     }
@@ -31,13 +32,13 @@ static bool is_lifted(const struct story *story, int step, const struct scenario
 /* Of the story's actions those that are faults, or those that are commands. */
 static void repair_actions(struct player *player, bool commands, struct verdict *verdict)
 {
-    const struct story *story = player->story;
+    const struct sequence *sequence = player->sequence;
     struct scenario_action action;
-    int i, n = story->n;
+    int i, n = sequence->n;
 
     for (i = 0; i < n && !verdict_is_final(verdict); i++) {
-        if (!story->step[i].repair && fault_list_lift(&story->step[i].action, &action) &&
-            commands == (action.kind == SCENARIO_COMMAND) && !is_lifted(story, i, &action)) {
+        if (!sequence->step[i].repair && fault_list_lift(&sequence->step[i].action, &action) &&
+            commands == (action.kind == SCENARIO_COMMAND) && !is_lifted(sequence, i, &action)) {
             repair_one(player, &action, verdict);
         }
     }

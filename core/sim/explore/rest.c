@@ -22,11 +22,11 @@ static bool in_doubt(const struct player *player, int instance, int node)
             return true;
         }
     }
-    if (table->look_every_ms > EXPLORE_PATIENCE_MS) {
+    if (table->status_every_ms > EXPLORE_PATIENCE_MS) {
         return false;
     }
-    return n->serving_seen_ms <= player->course.place_ms ||
-           (node == group->owner && !n->whole && n->serving_run <= group->rules.look_fall);
+    return n->running_seen_ms <= player->course.place_ms ||
+           (node == group->owner && !n->whole && n->status_run <= group->rules.status_fall);
 }
 
 /* Does a guard wait for a time that comes soon? */

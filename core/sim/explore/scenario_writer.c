@@ -155,12 +155,12 @@ static void put_action(FILE *out, const struct sim *sim, const struct scenario_a
     fputs(action->second ? ")" : "", out);
 }
 
-static void put_start(FILE *out, const struct sim *sim, enum story_start start)
+static void put_start(FILE *out, const struct sim *sim, enum sequence_start start)
 {
-    if (start == STORY_NONE) {
-        fputs("  serving {},\n", out);
-    } else if (start == STORY_TWO) {
-        fputs("  serving { ", out);
+    if (start == SEQUENCE_NONE) {
+        fputs("  running {},\n", out);
+    } else if (start == SEQUENCE_TWO) {
+        fputs("  running { ", out);
         put_lua_string(out, sim->node[0].name, SIM_NAME_MAX);
         fputs(", ", out);
         put_lua_string(out, sim->node[1].name, SIM_NAME_MAX);
@@ -169,36 +169,36 @@ static void put_start(FILE *out, const struct sim *sim, enum story_start start)
 }
 
 /* A hand that brought something up may be the first to let two serve; that is no one's fault. */
-static bool by_hand(const struct story *story)
+static bool by_hand(const struct sequence *sequence)
 {
     int i;
 
-    for (i = 0; i < story->n; i++) {
-        if (story->step[i].action.kind == SCENARIO_FAULT &&
-            story->step[i].action.fault.kind == SIM_BRING_UP) {
+    for (i = 0; i < sequence->n; i++) {
+        if (sequence->step[i].action.kind == SCENARIO_FAULT &&
+            sequence->step[i].action.fault.kind == SIM_BRING_UP) {
             return true;
         }
     }
-    return story->start == STORY_TWO;
+    return sequence->start == SEQUENCE_TWO;
 }
 
-static int moves_allowed(const struct story *story)
+static int moves_allowed(const struct sequence *sequence)
 {
-    int most = EXPLORE_MOVES_SPARE + (story->start != STORY_ONE ? 2 : 0);
+    int most = EXPLORE_MOVES_SPARE + (sequence->start != SEQUENCE_ONE ? 2 : 0);
 
-    for (int i = 0; i < story->n; i++) {
-        most += story->step[i].repair ? 0 : invariants_moves(&story->step[i].action);
+    for (int i = 0; i < sequence->n; i++) {
+        most += sequence->step[i].repair ? 0 : invariants_moves(&sequence->step[i].action);
     }
     return most;
 }
 
 static void put_expectation(
-    FILE *out, const struct player *player, const struct story *story,
+    FILE *out, const struct player *player, const struct sequence *sequence,
     const struct verdict *verdict, const char *said)
 {
     switch (verdict->kind) {
-    case EXPLORE_TWO_SERVE:
-        if (!by_hand(story)) {
+    case EXPLORE_SPLIT_BRAIN:
+        if (!by_hand(sequence)) {
             fputs("  expect.never \"two nodes serve\",\n", out);
         }
         break;
@@ -208,27 +208,27 @@ static void put_expectation(
         fputs("  expect.outage { at_most = ", out);
         put_time(out, player->bound_ms);
         fputs(", from = ", out);
-        put_time(out, story->repaired_ms >= 0 ? story->repaired_ms : 0);
+        put_time(out, sequence->repaired_ms >= 0 ? sequence->repaired_ms : 0);
         fputs(", to = ", out);
-        put_time(out, story->end_ms + TAIL_MS);
+        put_time(out, sequence->end_ms + TAIL_MS);
         fputs(" },\n", out);
         break;
     case EXPLORE_LIVELOCK:
-        fprintf(out, "  expect.moves { at_most = %d },\n", moves_allowed(story));
+        fprintf(out, "  expect.moves { at_most = %d },\n", moves_allowed(sequence));
         break;
     case EXPLORE_LOST_DATA:
         if (said != NULL) {
-            fputs("  expect.not_said(", out);
+            fputs("  expect.not_logged(", out);
             put_lua_string(out, said, 60);
             fputs(", { from = ", out);
-            put_time(out, story->end_ms);
+            put_time(out, sequence->end_ms);
             fputs(", to = ", out);
-            put_time(out, story->end_ms);
+            put_time(out, sequence->end_ms);
             fputs(" }),\n", out);
         }
         break;
-    case EXPLORE_ON_HOLD:
-        fputs("  expect.hold(\"none\"),\n", out);
+    case EXPLORE_BLOCKED:
+        fputs("  expect.blocked(\"none\"),\n", out);
         break;
     case EXPLORE_FAILED_MOVE:
         fputs("  expect.never \"a failed move\",\n", out);
@@ -241,7 +241,7 @@ static void put_expectation(
 }
 
 static char *write_text(
-    const struct player *player, const struct story *story, const struct verdict *verdict,
+    const struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed, const char *said)
 {
     const struct sim *sim = run_sim(player->run);
@@ -261,20 +261,20 @@ static char *write_text(
         fprintf(out, "-- Again: baton explore … --seeds 1 --seed %llu\n", (unsigned long long)seed);
     }
     fprintf(out, "return scenario \"explored: %s\" {\n", explore_failure_name(verdict->kind));
-    put_start(out, sim, story->start);
-    for (i = 0; i < story->n; i++) {
-        if (story->step[i].repair && (i == 0 || !story->step[i - 1].repair)) {
+    put_start(out, sim, sequence->start);
+    for (i = 0; i < sequence->n; i++) {
+        if (sequence->step[i].repair && (i == 0 || !sequence->step[i - 1].repair)) {
             fputs("  -- Repaired:\n", out);
         }
         fputs("  at(", out);
-        put_time(out, story->step[i].at_ms);
+        put_time(out, sequence->step[i].at_ms);
         fputs(", ", out);
-        put_action(out, sim, &story->step[i].action);
+        put_action(out, sim, &sequence->step[i].action);
         fputs("),\n", out);
     }
-    put_expectation(out, player, story, verdict, said);
+    put_expectation(out, player, sequence, verdict, said);
     fputs("  ends(", out);
-    put_time(out, story->end_ms + TAIL_MS);
+    put_time(out, sequence->end_ms + TAIL_MS);
     fputs("),\n}\n", out);
     fclose(out);
     return text;
@@ -341,34 +341,35 @@ static char *line_said(struct player *player, const char *text, int64_t at_ms)
     }
     memory_use(NULL, 0);
     scenario_free(scenario);
-    player_begin(player, STORY_ONE);
+    player_begin(player, SEQUENCE_ONE);
     return said;
 }
 
 char *scenario_writer_write(
-    struct player *player, const struct story *story, const struct verdict *verdict, uint64_t seed)
+    struct player *player, const struct sequence *sequence, const struct verdict *verdict,
+    uint64_t seed)
 {
     char *text, *said;
 
-    player_begin(player, STORY_ONE);
-    text = write_text(player, story, verdict, seed, NULL);
+    player_begin(player, SEQUENCE_ONE);
+    text = write_text(player, sequence, verdict, seed, NULL);
     if (verdict->kind == EXPLORE_LOST_DATA) {
-        said = line_said(player, text, story->end_ms);
+        said = line_said(player, text, sequence->end_ms);
         free(text);
-        text = write_text(player, story, verdict, seed, said);
+        text = write_text(player, sequence, verdict, seed, said);
         free(said);
     }
     return text;
 }
 
-static bool holds(const struct run *run, enum group_hold hold)
+static bool holds(const struct run *run, enum group_blocked blocked)
 {
     int i;
 
     for (i = 0; i < run_instances(run); i++) {
         const struct controller *controller = run_controller_at(run, i);
 
-        if (controller != NULL && controller_group(controller)->hold == hold) {
+        if (controller != NULL && controller_group(controller)->blocked == blocked) {
             return true;
         }
     }
@@ -385,17 +386,17 @@ bool scenario_writer_replays(
     bool same = run != NULL && err == BATON_REFUSED;
 
     switch (verdict->kind) {
-    case EXPLORE_TWO_SERVE:
+    case EXPLORE_SPLIT_BRAIN:
         same = same && run_sim(run)->count.two_blamed_ms > 0;
         break;
     case EXPLORE_UNSAFE_START:
         same = same && run_sim(run)->unsafe.at_ms >= 0;
         break;
     case EXPLORE_FROZEN:
-        same = same && (holds(run, GROUP_HOLD_FROZEN) || player->setup->run.peers != NULL);
+        same = same && (holds(run, GROUP_BLOCKED_FROZEN) || player->setup->run.peers != NULL);
         break;
     case EXPLORE_BROKEN:
-        same = err == BATON_LIMIT || (same && holds(run, GROUP_HOLD_POLICY));
+        same = err == BATON_LIMIT || (same && holds(run, GROUP_BLOCKED_POLICY));
         break;
     default:
         break;

@@ -8,22 +8,23 @@
 
 struct shrinking {
     struct player *player;
-    struct story *story; /* the best so far */
+    struct sequence *sequence; /* the best so far */
     struct verdict *verdict;
-    struct story trial, played;
+    struct sequence trial, played;
     int tries;
     bool cut; /* the time ended */
 };
 
 /* Where it counts what comes after the repairs, they are made again by the rule: without them
  * anything fails. */
-static void forget_repairs(struct story *story)
+static void forget_repairs(struct sequence *sequence)
 {
-    while (story->repaired_ms >= 0 && story->n > 0 && story->step[story->n - 1].repair &&
-           story->step[story->n - 1].at_ms >= story->repaired_ms) {
-        story->n--;
+    while (sequence->repaired_ms >= 0 && sequence->n > 0 &&
+           sequence->step[sequence->n - 1].repair &&
+           sequence->step[sequence->n - 1].at_ms >= sequence->repaired_ms) {
+        sequence->n--;
     }
-    story->repaired_ms = -1;
+    sequence->repaired_ms = -1;
 }
 
 /* Does the trial fail like the best one? Then it is the best one. */
@@ -44,19 +45,19 @@ static bool better(struct shrinking *s)
     if (verdict.end != PLAY_FAILED || verdict.kind != s->verdict->kind) {
         return false;
     }
-    *s->story = s->played; /* what was left out or added while it was played counts */
+    *s->sequence = s->played; /* what was left out or added while it was played counts */
     *s->verdict = verdict;
     return true;
 }
 
 /* What comes after the failure has no part in it. */
-static void cut_tail(struct story *story)
+static void cut_tail(struct sequence *sequence)
 {
-    while (story->n > 0 && story->step[story->n - 1].at_ms > story->end_ms) {
-        story->n--;
+    while (sequence->n > 0 && sequence->step[sequence->n - 1].at_ms > sequence->end_ms) {
+        sequence->n--;
     }
-    if (story->repaired_ms > story->end_ms) {
-        story->repaired_ms = -1;
+    if (sequence->repaired_ms > sequence->end_ms) {
+        sequence->repaired_ms = -1;
     }
 }
 
@@ -65,17 +66,17 @@ static bool leave_out(struct shrinking *s)
     bool any = false;
     int i;
 
-    for (i = s->story->n - 1; i >= 0; i--) {
-        if (i >= s->story->n) {
+    for (i = s->sequence->n - 1; i >= 0; i--) {
+        if (i >= s->sequence->n) {
             continue;
         }
-        s->trial = *s->story;
+        s->trial = *s->sequence;
         sequence_remove(&s->trial, i);
         any = better(s) || any;
     }
-    if (s->story->start != STORY_ONE) {
-        s->trial = *s->story;
-        s->trial.start = STORY_ONE;
+    if (s->sequence->start != SEQUENCE_ONE) {
+        s->trial = *s->sequence;
+        s->trial.start = SEQUENCE_ONE;
         any = better(s) || any;
     }
     return any;
@@ -84,14 +85,14 @@ static bool leave_out(struct shrinking *s)
 /* The story with its step `index` at another time, and the repairs in their place. */
 static bool move_to(struct shrinking *s, int index, int64_t at_ms)
 {
-    struct story *trial = &s->trial;
-    int64_t least = index > 0 ? s->story->step[index - 1].at_ms : 0;
-    int64_t most = index + 1 < s->story->n ? s->story->step[index + 1].at_ms : INT64_MAX;
+    struct sequence *trial = &s->trial;
+    int64_t least = index > 0 ? s->sequence->step[index - 1].at_ms : 0;
+    int64_t most = index + 1 < s->sequence->n ? s->sequence->step[index + 1].at_ms : INT64_MAX;
 
-    if (at_ms < least || at_ms > most || at_ms == s->story->step[index].at_ms) {
+    if (at_ms < least || at_ms > most || at_ms == s->sequence->step[index].at_ms) {
         return false;
     }
-    *trial = *s->story;
+    *trial = *s->sequence;
     trial->step[index].at_ms = at_ms;
     if (trial->repaired_ms >= 0 && trial->repaired_ms < at_ms) {
         trial->repaired_ms = at_ms;
@@ -105,9 +106,9 @@ static void round_times(struct shrinking *s)
     size_t g;
     int i;
 
-    for (i = 0; i < s->story->n; i++) {
+    for (i = 0; i < s->sequence->n; i++) {
         for (g = 0; g < sizeof grains / sizeof grains[0]; g++) {
-            int64_t at = s->story->step[i].at_ms, grain = grains[g];
+            int64_t at = s->sequence->step[i].at_ms, grain = grains[g];
 
             if (at % grain == 0 || move_to(s, i, at / grain * grain) ||
                 move_to(s, i, (at / grain + 1) * grain)) {
@@ -120,11 +121,11 @@ static void round_times(struct shrinking *s)
 /* All of it so much earlier. */
 static void begin_earlier(struct shrinking *s)
 {
-    int64_t by = s->story->n > 0 ? s->story->step[0].at_ms / 1000 * 1000 : 0;
+    int64_t by = s->sequence->n > 0 ? s->sequence->step[0].at_ms / 1000 * 1000 : 0;
     int i;
 
     for (; by >= 1000; by = by / 2000 * 1000) {
-        s->trial = *s->story;
+        s->trial = *s->sequence;
         if (by > s->trial.step[0].at_ms) {
             continue;
         }
@@ -138,7 +139,7 @@ static void begin_earlier(struct shrinking *s)
     }
 }
 
-bool shrink(struct player *player, struct story *story, struct verdict *verdict)
+bool shrink(struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
     struct shrinking *s = calloc(1, sizeof *s);
     struct seen *own = player->own;
@@ -148,17 +149,17 @@ bool shrink(struct player *player, struct story *story, struct verdict *verdict)
     player->own = NULL; /* every try goes to its end */
     player->seen = NULL;
     s->player = player;
-    s->story = story;
+    s->sequence = sequence;
     s->verdict = verdict;
-    cut_tail(story);
-    s->trial = *story;
+    cut_tail(sequence);
+    s->trial = *sequence;
     if (better(s)) { /* as it was found; now with the repairs in it */
         while (leave_out(s) && s->tries < TRIES_MAX) {
-            cut_tail(story);
+            cut_tail(sequence);
         }
         begin_earlier(s);
         round_times(s);
-        cut_tail(story);
+        cut_tail(sequence);
     }
     player->own = own;
     player->seen = seen;

@@ -56,30 +56,31 @@ static void summary_action(
 }
 
 void summary_write(
-    const struct sim *sim, const struct story *story, const struct verdict *verdict, char *text,
-    size_t size)
+    const struct sim *sim, const struct sequence *sequence, const struct verdict *verdict,
+    char *text, size_t size)
 {
     struct text_buffer out = {.text = text, .size = size};
-    int shown = story->n < SUMMARY_ACTIONS_MAX ? story->n : SUMMARY_ACTIONS_MAX;
+    int shown = sequence->n < SUMMARY_ACTIONS_MAX ? sequence->n : SUMMARY_ACTIONS_MAX;
 
-    if (story->start == STORY_NONE) {
+    if (sequence->start == SEQUENCE_NONE) {
         text_append(&out, "No node serves at the start");
-    } else if (story->start == STORY_TWO) {
+    } else if (sequence->start == SEQUENCE_TWO) {
         text_append(
             &out, "Both %s and %s serve at the start", sim->node[0].name, sim->node[1].name);
-    } else if (story->n == 0) {
+    } else if (sequence->n == 0) {
         text_append(&out, "One node serves, and no fault happens");
     }
     for (int i = 0; i < shown; i++) {
         text_append(
-            &out, "%s %.10g s ", out.len == 0 ? "At" : "; at", (double)story->step[i].at_ms / 1000);
-        summary_action(&out, sim, &story->step[i].action);
+            &out, "%s %.10g s ", out.len == 0 ? "At" : "; at",
+            (double)sequence->step[i].at_ms / 1000);
+        summary_action(&out, sim, &sequence->step[i].action);
     }
-    if (shown < story->n) {
-        text_append(&out, "; the scenario has %d more", story->n - shown);
+    if (shown < sequence->n) {
+        text_append(&out, "; the scenario has %d more", sequence->n - shown);
     }
     text_append(
-        &out, ".\nAs a result, %s%s.", verdict->kind == EXPLORE_ON_HOLD ? "the group is " : "",
+        &out, ".\nAs a result, %s%s.", verdict->kind == EXPLORE_BLOCKED ? "the group is " : "",
         verdict->text);
     text_mend(text);
 }

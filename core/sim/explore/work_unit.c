@@ -67,7 +67,7 @@ static void keep_leaf(
 
 /* What a run came to. False where the unit ends with it. */
 static bool keep_run(
-    struct unit_place *place, const struct verdict *verdict, const struct story *story,
+    struct unit_place *place, const struct verdict *verdict, const struct sequence *sequence,
     struct unit_result *result)
 {
     if (verdict->end == PLAY_CUT) {
@@ -82,7 +82,7 @@ static bool keep_run(
         result->failed = verdict->end == PLAY_FAILED;
         result->broken = !result->failed;
         result->verdict = *verdict;
-        result->story = *story;
+        result->sequence = *sequence;
         return false;
     case PLAY_WAITS:
         result->waits++;
@@ -114,10 +114,10 @@ static bool is_due(const struct menu *menu, const struct stem *stem, int item)
 
 /* One fault from one copy. False where the unit ends. */
 static bool try_one(
-    struct unit_place *place, const struct stem *stem, int at, int item, const struct story *before,
-    struct unit_result *result)
+    struct unit_place *place, const struct stem *stem, int at, int item,
+    const struct sequence *before, struct unit_result *result)
 {
-    struct story *story = place->story;
+    struct sequence *sequence = place->sequence;
     struct player *player = &place->player;
     const struct work *work = place->work;
     const struct scenario_action *action = &work->menu->item[item].action;
@@ -127,25 +127,25 @@ static bool try_one(
     atomic_store_explicit(&place->trial->at_ms, stem->place_ms[at], memory_order_relaxed);
     atomic_store_explicit(&place->trial->item, item, memory_order_relaxed);
     image_restore(player, &place->image[at]);
-    player->story = NULL;
+    player->sequence = NULL;
     player_do(player, action, false, &verdict);
     if (verdict.end == PLAY_NOTHING ||
         (verdict.end == PLAY_OK && run_digest(player->run) == place->image[at].digest)) {
         return true;
     }
-    *story = *before;
-    sequence_add(story, stem->place_ms[at], action, false);
-    player->story = story;
-    story->end_ms = run_now_ms(player->run);
+    *sequence = *before;
+    sequence_add(sequence, stem->place_ms[at], action, false);
+    player->sequence = sequence;
+    sequence->end_ms = run_now_ms(player->run);
     if (verdict.end == PLAY_OK) {
         if (player_seen(player)) {
             verdict.end = PLAY_SAME;
         } else {
             player_finish(player, work->places, &verdict);
-            story->repaired_ms = player->course.repaired_ms;
+            sequence->repaired_ms = player->course.repaired_ms;
         }
     }
-    if (!keep_run(place, &verdict, story, result)) {
+    if (!keep_run(place, &verdict, sequence, result)) {
         return false;
     }
     keep_keys(player, result);
@@ -155,22 +155,23 @@ static bool try_one(
     return true;
 }
 
-static void begin_story(struct story *story, const struct stem *stem)
+static void begin_sequence(struct sequence *sequence, const struct stem *stem)
 {
-    memset(story, 0, sizeof *story);
-    story->start = stem->start;
-    story->repaired_ms = -1;
+    memset(sequence, 0, sizeof *sequence);
+    sequence->start = stem->start;
+    sequence->repaired_ms = -1;
 }
 
 /* What the stem did, and what was repaired after it. */
 static void play_stem(
-    struct unit_place *place, const struct stem *stem, struct story *story, struct verdict *verdict)
+    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
+    struct verdict *verdict)
 {
     struct player *player = &place->player;
     int i;
 
-    begin_story(story, stem);
-    player->story = story;
+    begin_sequence(sequence, stem);
+    player->sequence = sequence;
     player_begin(player, stem->start);
     for (i = 0; i < stem->n && verdict->end == PLAY_OK; i++) {
         const struct scenario_action *action = &place->work->menu->item[stem->step[i].item].action;
@@ -178,7 +179,7 @@ static void play_stem(
         player_go(player, stem->step[i].at_ms, verdict);
         if (verdict->end == PLAY_OK) {
             player_do(player, action, false, verdict);
-            sequence_add(story, stem->step[i].at_ms, action, false);
+            sequence_add(sequence, stem->step[i].at_ms, action, false);
         }
         if (verdict->end == PLAY_OK && stem->step[i].repaired_ms >= 0) {
             player_go(player, stem->step[i].repaired_ms, verdict);
@@ -191,25 +192,25 @@ static void play_stem(
 
 /* Play the stem, and keep a copy at each of its places. */
 static bool copy_places(
-    struct unit_place *place, const struct stem *stem, struct story *story,
+    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
     struct unit_result *result)
 {
     struct verdict verdict;
     int i;
 
     verdict.end = PLAY_OK;
-    play_stem(place, stem, story, &verdict);
+    play_stem(place, stem, sequence, &verdict);
     for (i = 0; i < stem->n_places && verdict.end == PLAY_OK; i++) {
         player_go(&place->player, stem->place_ms[i], &verdict);
         if (verdict.end == PLAY_OK) {
             image_keep(&place->player, &place->image[i]);
         }
     }
-    return verdict.end == PLAY_OK || keep_run(place, &verdict, story, result);
+    return verdict.end == PLAY_OK || keep_run(place, &verdict, sequence, result);
 }
 
 static void do_stem(
-    struct unit_place *place, const struct stem *stem, struct story *story,
+    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
     struct unit_result *result)
 {
     const struct menu *menu = place->work->menu;
@@ -219,7 +220,7 @@ static void do_stem(
         result->stopped = true;
         return;
     }
-    if (!copy_places(place, stem, story, result)) {
+    if (!copy_places(place, stem, sequence, result)) {
         return;
     }
     /* From the last place to the first: a fault that does nothing for a while comes to the
@@ -230,7 +231,7 @@ static void do_stem(
                 result->stopped = true;
                 return;
             }
-            if (is_due(menu, stem, item) && !try_one(place, stem, at, item, story, result)) {
+            if (is_due(menu, stem, item) && !try_one(place, stem, at, item, sequence, result)) {
                 return;
             }
         }
@@ -239,26 +240,26 @@ static void do_stem(
 
 /* The stem as it is: what happens without any further fault? */
 static void do_bare(
-    struct unit_place *place, const struct stem *stem, struct story *story,
+    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
     struct unit_result *result)
 {
     struct player *player = &place->player;
     struct verdict verdict;
 
     memset(&verdict, 0, sizeof verdict);
-    begin_story(story, stem);
-    player->story = story;
+    begin_sequence(sequence, stem);
+    player->sequence = sequence;
     player_begin(player, stem->start);
     player_finish(player, place->work->places, &verdict);
-    story->repaired_ms = player->course.repaired_ms;
-    if (keep_run(place, &verdict, story, result)) {
+    sequence->repaired_ms = player->course.repaired_ms;
+    if (keep_run(place, &verdict, sequence, result)) {
         keep_keys(player, result);
         keep_leaf(player, 0, -1, result);
     }
 }
 
 static void do_seeds(
-    struct unit_place *place, int64_t unit, struct story *story, struct unit_result *result)
+    struct unit_place *place, int64_t unit, struct sequence *sequence, struct unit_result *result)
 {
     const struct explore_setup *setup = place->work->setup;
     int64_t i = unit * UNIT_SEEDS;
@@ -271,12 +272,12 @@ static void do_seeds(
             result->stopped = true;
             return;
         }
-        sequence_random(place->work->menu, result->seed, story);
-        if (setup->run.site->n_nodes == 1 && story->start == STORY_TWO) {
-            story->start = STORY_ONE;
+        sequence_random(place->work->menu, result->seed, sequence);
+        if (setup->run.site->n_nodes == 1 && sequence->start == SEQUENCE_TWO) {
+            sequence->start = SEQUENCE_ONE;
         }
-        player_play(&place->player, story, &verdict);
-        if (!keep_run(place, &verdict, story, result)) {
+        player_play(&place->player, sequence, &verdict);
+        if (!keep_run(place, &verdict, sequence, result)) {
             return;
         }
     }
@@ -286,20 +287,20 @@ void work_unit_run(struct unit_place *place, int64_t unit, struct unit_result *r
 {
     const struct work *work = place->work;
     struct player *player = &place->player;
-    struct story *story = calloc(1, sizeof *story);
+    struct sequence *sequence = calloc(1, sizeof *sequence);
 
     if (player->own != NULL) {
         visited_clear(player->own);
     }
     player->points = 0;
     if (work->stem == NULL) {
-        do_seeds(place, unit, story, result);
+        do_seeds(place, unit, sequence, result);
     } else if (work->bare) {
-        do_bare(place, &work->stem[unit], story, result);
+        do_bare(place, &work->stem[unit], sequence, result);
     } else {
-        do_stem(place, &work->stem[unit], story, result);
+        do_stem(place, &work->stem[unit], sequence, result);
     }
     result->points = player->points;
-    player->story = NULL;
-    free(story);
+    player->sequence = NULL;
+    free(sequence);
 }

@@ -99,7 +99,7 @@ static void work_on(struct worker_pool *worker_pool, int number, int orders, int
     }
     place->player.limit = work->limit;
     place->work = work;
-    place->story = calloc(1, sizeof *place->story);
+    place->sequence = calloc(1, sizeof *place->sequence);
     place->runs = &worker_pool->shared->runs;
     place->trial = &worker_pool->shared->trial[number];
     if (work->stem != NULL && !work->setup->unpruned) {

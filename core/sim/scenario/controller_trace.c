@@ -32,10 +32,12 @@ static void news_step(
 
     trace_point(run, RUN_STEP, news->node, begins, entry.name);
     inject_step(run, entry.name, news->node, begins);
-    if (begins && news->move_kind == GROUP_MOVE_REMEDY && news->step == 0 && news->attempt <= 1) {
-        livelock_remedy(run, g, &g->move);
-        if (news->step_kind != GROUP_STEP_REMEDY) { /* A restart is known by its name too. */
-            inject_step(run, g->rules.remedy[g->move.remedy].action.name, news->node, true);
+    if (begins && news->move_kind == GROUP_MOVE_REMEDIATION && news->step == 0 &&
+        news->attempt <= 1) {
+        livelock_remediation(run, g, &g->move);
+        if (news->step_kind != GROUP_STEP_REMEDIATION) { /* A restart is known by its name too. */
+            inject_step(
+                run, g->rules.remediation[g->move.remediation].action.name, news->node, true);
         }
     }
     if (begins && news->step_kind == GROUP_STEP_FENCE) {

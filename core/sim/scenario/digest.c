@@ -48,11 +48,12 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     const struct group_node *n = &g->node[node];
     int i;
 
-    hash = hash_mix(hash, (uint64_t)n->state << 8 | (uint64_t)n->verdict << 4 | (uint64_t)n->fit);
+    hash =
+        hash_mix(hash, (uint64_t)n->state << 8 | (uint64_t)n->verdict << 4 | (uint64_t)n->healthy);
     hash = mix_age(hash, now_ms, n->state_since_ms);
-    hash = mix_age(hash, now_ms, n->fit_since_ms);
-    hash = hash_mix(hash, (uint64_t)n->serving << 8 | (n->serving_seen_ms > 0));
-    hash = hash_mix(hash, (uint64_t)least(n->serving_run, g->rules.look_fall + 1));
+    hash = mix_age(hash, now_ms, n->health_since_ms);
+    hash = hash_mix(hash, (uint64_t)n->running << 8 | (n->running_seen_ms > 0));
+    hash = hash_mix(hash, (uint64_t)least(n->status_run, g->rules.status_fall + 1));
     hash = hash_mix(
         hash, (uint64_t)n->belief | (uint64_t)n->instance_reported << 2 |
                   (uint64_t)n->abandoned << 3 | (uint64_t)n->missed << 4 |
@@ -70,10 +71,10 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
     hash = hash_mix(hash, (uint64_t)n->start_fails);
     hash = mix_left(hash, now_ms, n->start_rest_ms);
     hash = mix_age(hash, now_ms, n->evidence_ms);
-    for (i = 0; i < g->rules.n_remedies; i++) {
-        hash = hash_mix(hash, (uint64_t)n->remedy_tries[i]);
-        if (n->remedy_tries[i] > 0) {
-            hash = mix_age(hash, now_ms, n->remedy_first_ms[i]);
+    for (i = 0; i < g->rules.n_remediations; i++) {
+        hash = hash_mix(hash, (uint64_t)n->remediation_tries[i]);
+        if (n->remediation_tries[i] > 0) {
+            hash = mix_age(hash, now_ms, n->remediation_first_ms[i]);
         }
     }
     return mix_health(hash, g, node, now_ms);
@@ -107,8 +108,8 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
 
     hash = hash_mix(hash, (uint64_t)g->phase << 8 | (uint64_t)(g->owner + 1));
     hash = hash_mix(
-        hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->hold);
-    hash = hash_mix(hash, (uint64_t)g->hold_node + 1);
+        hash, (uint64_t)g->fence_fails << 9 | (uint64_t)g->paused << 8 | (uint64_t)g->blocked);
+    hash = hash_mix(hash, (uint64_t)g->blocked_node + 1);
     hash = hash_mix(hash, (uint64_t)(g->seq - g->recorded_seq));
     hash = hash_mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
     hash = hash_mix(hash, g->forced_unasked);

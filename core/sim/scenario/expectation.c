@@ -24,9 +24,9 @@ static bool is_so(const struct scenario_expect *expect, const struct moment *mom
         return moment->owner == expect->node;
     case SCENARIO_EXPECT_SERVES:
         return moment->serves == (expect->node == GROUP_NOBODY ? 0 : 1u << expect->node);
-    case SCENARIO_EXPECT_HOLD:
-        return expect->hold == SCENARIO_HOLD_ANY ? moment->hold != GROUP_HOLD_NONE
-                                                 : (int)moment->hold == expect->hold;
+    case SCENARIO_EXPECT_BLOCKED:
+        return expect->blocked == SCENARIO_BLOCKED_ANY ? moment->blocked != GROUP_BLOCKED_NONE
+                                                       : (int)moment->blocked == expect->blocked;
     default:
         return true;
     }
@@ -114,7 +114,7 @@ void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last
         case SCENARIO_EXPECT_STATE:
         case SCENARIO_EXPECT_OWNER:
         case SCENARIO_EXPECT_SERVES:
-        case SCENARIO_EXPECT_HOLD:
+        case SCENARIO_EXPECT_BLOCKED:
             watch_span(run, i, &s);
             break;
         case SCENARIO_EXPECT_OUTAGE:
@@ -208,18 +208,18 @@ void expectation_moved(struct run *run)
 /* Does the policy come to rest? One that goes on acting although the scenario lets nothing happen
  * would do so for ever. */
 
-/* Counted anew after each action of the scenario, and after so long. A remedy that does not help is
- * tried once a minute: no policy that means well comes near. */
-#define LIVELOCK_MS       600000
-#define LIVELOCK_REMEDIES 100
+/* Counted anew after each action of the scenario, and after so long. A remediation that does not
+ * help is tried once a minute: no policy that means well comes near. */
+#define LIVELOCK_MS           600000
+#define LIVELOCK_REMEDIATIONS 100
 
 void livelock_reset(struct run *run)
 {
     run->livelock.from_ms = run->sim->now_ms;
-    run->livelock.remedies = 0;
+    run->livelock.remediations = 0;
 }
 
-void livelock_remedy(struct run *run, const struct group *group, const struct group_move *plan)
+void livelock_remediation(struct run *run, const struct group *group, const struct group_move *plan)
 {
     struct livelock *livelock = &run->livelock;
     char time[SCENARIO_TIME_MAX];
@@ -227,14 +227,14 @@ void livelock_remedy(struct run *run, const struct group *group, const struct gr
     if (run->sim->now_ms - livelock->from_ms >= LIVELOCK_MS) {
         livelock_reset(run);
     }
-    if (++livelock->remedies >= LIVELOCK_REMEDIES && livelock->at_ms < 0) { /* told once */
+    if (++livelock->remediations >= LIVELOCK_REMEDIATIONS && livelock->at_ms < 0) { /* told once */
         livelock->at_ms = run->sim->now_ms;
         snprintf(
             livelock->text, sizeof livelock->text,
-            "it tried %d remedies in %s without a new fault, the last time to %.64s on %.64s "
+            "it tried %d remediations in %s without a new fault, the last time to %.64s on %.64s "
             "because %.300s",
-            livelock->remedies, scenario_time(run->sim->now_ms - livelock->from_ms, time),
-            group->rules.remedy[plan->remedy].action.name, run_node_name(run, plan->target),
-            plan->why);
+            livelock->remediations, scenario_time(run->sim->now_ms - livelock->from_ms, time),
+            group->rules.remediation[plan->remediation].action.name,
+            run_node_name(run, plan->target), plan->why);
     }
 }

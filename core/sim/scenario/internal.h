@@ -39,10 +39,10 @@ struct moment {
     unsigned up; /* set of instances whose Baton runs; while it is down no node is in any state,
                     among peers its own */
     enum fsm_state state[GROUP_NODES_MAX];
-    enum group_answer fit[GROUP_NODES_MAX];
+    enum group_answer healthy[GROUP_NODES_MAX];
     int owner; /* by the controller, among peers by the lease store */
     int64_t epoch;
-    enum group_hold hold; /* among peers the owner's, or of the first Baton that has one */
+    enum group_blocked blocked; /* among peers the owner's, or of the first Baton that has one */
     int hold_instance;
     unsigned serves; /* set of nodes, in truth */
     bool client;
@@ -130,7 +130,7 @@ struct run_point { /* the last one; in words when they are asked for */
 
 struct livelock {    /* what the policy does without a new fault */
     int64_t from_ms; /* counted since then */
-    int remedies;
+    int remediations;
     int64_t at_ms; /* it was too much then; -1: never */
     char text[GROUP_TEXT_MAX];
 };
@@ -322,7 +322,8 @@ void expectation_moved(struct run *run);
 
 /* expectation.c: does the policy come to rest? */
 void livelock_reset(struct run *run); /* the scenario did something */
-void livelock_remedy(struct run *run, const struct group *group, const struct group_move *plan);
+void livelock_remediation(
+    struct run *run, const struct group *group, const struct group_move *plan);
 
 /* stall.c */
 void stall_look(struct run *run);

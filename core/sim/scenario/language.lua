@@ -344,7 +344,7 @@ local alerts = { down = alert("alert.down", true), clear = alert("alert.clear", 
 local expect = {}
 
 local function expectation(kind, fields)
-    fields.kind = number_in({ "state", "holder", "serves", "hold", "outage", "moves", "never", "said", "not_said",
+    fields.kind = number_in({ "state", "owner", "serves", "blocked", "outage", "moves", "never", "logged", "not_logged",
         "row" }, kind)
     for _, key in ipairs { "node", "from_ms", "to_ms", "by_ms", "at_most_ms", "least", "most" } do
         fields[key] = fields[key] or -1
@@ -387,30 +387,31 @@ local function one_text(fields, what, word)
     fields.text = text(what, word, "the text", host.text_size)
 end
 
-expect.holder = with_span("expect.holder", "holder", node_or_nobody)
+expect.owner = with_span("expect.owner", "owner", node_or_nobody)
 expect.serves = with_span("expect.serves", "serves", node_or_nobody)
-expect.not_said = with_span("expect.not_said", "not_said", one_text)
+expect.not_logged = with_span("expect.not_logged", "not_logged", one_text)
 
 expect.row = with_span("expect.row", "row", function(fields, what, word) fields.row = whole(what, word, 1) end)
 
-expect.hold = with_span("expect.hold", "hold", function(fields, what, word)
-    fields.hold = text(what, word, "a hold", host.name_size) == "any" and -1 or number_in(host.holds, what)
-        or unknown("hold", what, { concat(host.holds, ", "), "any" })
+expect.blocked = with_span("expect.blocked", "blocked", function(fields, what, word)
+    fields.blocked = text(what, word, "a block", host.name_size) == "any" and -1 or number_in(host.blocked_reasons,
+        what)
+        or unknown("kind of block", what, { concat(host.blocked_reasons, ", "), "any" })
 end)
 
 -- A list of texts is kept one on a line.
-expect.said = with_span("expect.said", "said", function(fields, what, word)
+expect.logged = with_span("expect.logged", "logged", function(fields, what, word)
     if type_of(what) ~= "table" then return one_text(fields, what, word) end
     for i = 1, #what do
         if type(what[i]) ~= "string" or not match(what[i], "^[^\n\0]+$") then
-            fail("expect.said: text %d of the list is not a line of text", i)
+            fail("expect.logged: text %d of the list is not a line of text", i)
         end
     end
     fields.text = concat(what, "\n")
     if #what == 0 then
-        fail("expect.said needs texts, in their order: expect.said { \"one\", \"two\" }")
+        fail("expect.logged needs texts, in their order: expect.logged { \"one\", \"two\" }")
     elseif #fields.text >= host.text_size then
-        fail("expect.said: these texts are longer than %d bytes", host.text_size)
+        fail("expect.logged: these texts are longer than %d bytes", host.text_size)
     end
 end)
 
@@ -441,7 +442,7 @@ function expect.never(...)
         { never = number_in(host.nevers, name) or unknown("expect.never", name, host.nevers), text = name })
 end
 
--- ---- at, step, set, serving, ends ---------------------------------------------------------
+-- ---- at, step, set, running, ends ---------------------------------------------------------
 
 local AT, STEP_BEGINS, STEP_ENDS = 0, 1, 2
 
@@ -474,10 +475,10 @@ function words.set(...)
     return item("set", { values = list(count("set", 1, 1, ...), "set { NAME = VALUE, … }") })
 end
 
-function words.serving(...)
-    local names, nodes = list(count("serving", 1, 1, ...), "serving { NODE, … }"), {}
-    for i = 1, #names do nodes[i] = node(names[i], "serving") end
-    return item("serving", { nodes = nodes })
+function words.running(...)
+    local names, nodes = list(count("running", 1, 1, ...), "running { NODE, … }"), {}
+    for i = 1, #names do nodes[i] = node(names[i], "running") end
+    return item("running", { nodes = nodes })
 end
 
 function words.ends(...)
@@ -536,9 +537,9 @@ function take.set(each)
     end
 end
 
-function take.serving(each)
-    if made.serving then blame(each.line, "serving { … } is given twice") end
-    made.serving = each.nodes
+function take.running(each)
+    if made.running then blame(each.line, "running { … } is given twice") end
+    made.running = each.nodes
 end
 
 function take.ends(each)

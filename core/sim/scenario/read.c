@@ -168,7 +168,9 @@ static void push_host(lua_State *L, const struct site *site)
         site->is_controller[i] || strcmp(site->node[i].transport, "local") == 0);
     PUT_LIST(lua_pushstring, "places", SIM_NODE, scenario_place_name[i]);
     PUT_LIST(lua_pushstring, "nevers", SCENARIO_NEVERS, scenario_never[i]);
-    PUT_LIST(lua_pushstring, "holds", GROUP_HOLDS, group_hold_name((enum group_hold)i));
+    PUT_LIST(
+        lua_pushstring, "blocked_reasons", GROUP_BLOCKED_REASONS,
+        group_blocked_name((enum group_blocked)i));
     PUT_LIST(
         lua_pushstring, "commands", GROUP_CMD_RELOAD, group_command_name((enum group_command)i));
     PUT_LIST(push_fault, "faults", SIM_FAULTS, sim_fault_row((enum sim_fault_kind)i));
@@ -259,7 +261,7 @@ static void take_expectation(lua_State *L, struct scenario *scenario)
     TAKE_INT(expect, kind);
     TAKE_INT(expect, state);
     TAKE_INT(expect, node);
-    TAKE_INT(expect, hold);
+    TAKE_INT(expect, blocked);
     TAKE_INT(expect, never);
     TAKE_INT(expect, row);
     TAKE_INT(expect, from_ms);
@@ -315,8 +317,8 @@ static void take_scenario(lua_State *L, struct reading *reading)
     take_each(L, "events", take_event, scenario);
     take_each(L, "expects", take_expectation, scenario);
     take_each(L, "sets", take_set, scenario);
-    scenario->serving_given = take_each(L, "serving", take_server, scenario);
-    scenario->serves[0] = scenario->serves[0] || !scenario->serving_given; /* the preferred node */
+    scenario->running_given = take_each(L, "running", take_server, scenario);
+    scenario->serves[0] = scenario->serves[0] || !scenario->running_given; /* the preferred node */
 }
 
 /* ---- Reading ---------------------------------------------------------------------------- */

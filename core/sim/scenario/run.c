@@ -37,21 +37,21 @@ static void take_groups(const struct run *run, struct moment *now)
     int i, node;
 
     now->up = 0;
-    now->hold = GROUP_HOLD_NONE;
+    now->blocked = GROUP_BLOCKED_NONE;
     for (i = run->monitor; i < (peers ? run->n_instances : run->monitor + 1); i++) {
         const struct run_instance *instance = &run->instance[i];
         const struct group *g =
             instance->controller != NULL ? controller_group(instance->controller) : NULL;
 
         now->up |= g != NULL ? 1u << i : 0;
-        if (g != NULL && g->hold != GROUP_HOLD_NONE &&
-            (now->hold == GROUP_HOLD_NONE || instance->node == now->owner)) {
-            now->hold = g->hold;
+        if (g != NULL && g->blocked != GROUP_BLOCKED_NONE &&
+            (now->blocked == GROUP_BLOCKED_NONE || instance->node == now->owner)) {
+            now->blocked = g->blocked;
             now->hold_instance = i;
         }
         for (node = peers ? i : 0; node < (peers ? i + 1 : now->n_nodes); node++) {
             now->state[node] = g != NULL ? g->node[node].state : FSM_UNKNOWN;
-            now->fit[node] = g != NULL ? g->node[node].fit : GROUP_UNSURE;
+            now->healthy[node] = g != NULL ? g->node[node].healthy : GROUP_UNSURE;
         }
     }
 }
@@ -85,12 +85,12 @@ static bool same_moment(const struct moment *a, const struct moment *b)
 {
     int i;
 
-    if (a->up != b->up || a->owner != b->owner || a->epoch != b->epoch || a->hold != b->hold ||
-        a->serves != b->serves || a->client != b->client) {
+    if (a->up != b->up || a->owner != b->owner || a->epoch != b->epoch ||
+        a->blocked != b->blocked || a->serves != b->serves || a->client != b->client) {
         return false;
     }
     for (i = 0; i < a->n_nodes; i++) {
-        if (a->state[i] != b->state[i] || a->fit[i] != b->fit[i]) {
+        if (a->state[i] != b->state[i] || a->healthy[i] != b->healthy[i]) {
             return false;
         }
     }

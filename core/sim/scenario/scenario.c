@@ -22,7 +22,7 @@ const char *const scenario_never[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_FAILBACK] = "a failback",
     [SCENARIO_NEVER_FAILED] = "a failed move",
     [SCENARIO_NEVER_FENCE] = "a fence",
-    [SCENARIO_NEVER_HOLD] = "a hold",
+    [SCENARIO_NEVER_BLOCKED] = "a block",
     [SCENARIO_NEVER_COMMAND] = "a command",
 };
 

@@ -7,7 +7,7 @@
  *
  *     return scenario "the primary dies at lunch" {
  *       set { fence = "hook" },               -- over the configuration's <set>
- *       serving { "server01" },               -- at the start; {} for none; two are allowed
+ *       running { "server01" },               -- at the start; {} for none; two are allowed
  *       at(60,  crash "server01"),
  *       at(step("start postfix", { on = "server02" }), kill_daemon { restart = 5 }),
  *       at(300, recover "server01"),
@@ -93,19 +93,19 @@ struct scenario_event {
 
 enum scenario_expect_kind {
     SCENARIO_EXPECT_STATE = 0, /* expect.active("n", {…}), expect.standby …: one a state */
-    SCENARIO_EXPECT_OWNER,     /* expect.holder("n" or "nobody", {…}) */
+    SCENARIO_EXPECT_OWNER,     /* expect.owner("n" or "nobody", {…}) */
     SCENARIO_EXPECT_SERVES,    /* expect.serves("n" or "nobody", {…}): it and no other,
                                   in truth */
-    SCENARIO_EXPECT_HOLD,      /* expect.hold("unconfirmed" …, "none" or "any", {…}) */
+    SCENARIO_EXPECT_BLOCKED,   /* expect.blocked("unconfirmed" …, "none" or "any", {…}) */
     SCENARIO_EXPECT_OUTAGE,    /* expect.outage { at_most = 12[, from =, to =] }: the longest */
     SCENARIO_EXPECT_MOVES,     /* expect.moves { exactly = 1 } or at_most, at_least: grants that
                                   moved the baton to another node, after start-up */
     SCENARIO_EXPECT_NEVER,     /* expect.never "two nodes serve", "nobody serves", "a move",
-                                  "a failover", "a failback", "a failed move", "a fence", "a hold",
+                                  "a failover", "a failback", "a failed move", "a fence", "a block",
                                   "a command" */
-    SCENARIO_EXPECT_SAID,      /* expect.said("text"[, {from,to,by}]): part of a timeline line; or
+    SCENARIO_EXPECT_SAID,      /* expect.logged("text"[, {from,to,by}]): part of a timeline line; or
                                   { "one", "two" }: parts of lines, in this order */
-    SCENARIO_EXPECT_NOT_SAID,  /* expect.not_said("text"[, {from,to}]) */
+    SCENARIO_EXPECT_NOT_SAID,  /* expect.not_logged("text"[, {from,to}]) */
     SCENARIO_EXPECT_ROW, /* expect.row(21[, {from,to,by}]): that row of the decision table applies
                           */
 };
@@ -118,13 +118,13 @@ enum scenario_never {
     SCENARIO_NEVER_FAILBACK,
     SCENARIO_NEVER_FAILED, /* a move that was undone after the grant */
     SCENARIO_NEVER_FENCE,
-    SCENARIO_NEVER_HOLD,
+    SCENARIO_NEVER_BLOCKED,
     SCENARIO_NEVER_COMMAND, /* that changes something */
 };
 #define SCENARIO_NEVERS 9
 extern const char *const scenario_never[SCENARIO_NEVERS]; /* "two nodes serve" … */
 
-#define SCENARIO_HOLD_ANY (-1) /* any but none */
+#define SCENARIO_BLOCKED_ANY (-1) /* any but none */
 
 /* Spans in seconds: { from =, to = } all the time in between; { by = } at some time until
  * then; { at = } at that time; none: at the end. */
@@ -132,8 +132,8 @@ struct scenario_expect {
     int line;
     enum scenario_expect_kind kind;
     enum fsm_state state;
-    int node; /* or GROUP_NOBODY */
-    int hold; /* enum group_hold, or SCENARIO_HOLD_ANY */
+    int node;    /* or GROUP_NOBODY */
+    int blocked; /* enum group_blocked, or SCENARIO_BLOCKED_ANY */
     enum scenario_never never;
     int row;
     int64_t from_ms, to_ms, by_ms; /* -1: not given; `at` is from = to */
@@ -148,7 +148,7 @@ struct scenario {
     int n_sets;
     char *set_name[SCENARIO_SETS_MAX], *set_value[SCENARIO_SETS_MAX];
     int set_line[SCENARIO_SETS_MAX];
-    bool serving_given;
+    bool running_given;
     bool serves[GROUP_NODES_MAX]; /* at the start; without `serving` the first node */
     int n_events;
     struct scenario_event event[SCENARIO_EVENTS_MAX];

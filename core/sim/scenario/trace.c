@@ -220,23 +220,24 @@ void trace_moment(struct run *run, const struct moment *now)
     int i;
 
     for (i = 0; i < now->n_nodes; i++) {
-        if (now->fit[i] != run->moment.fit[i]) {
+        if (now->healthy[i] != run->moment.healthy[i]) {
             trace_point(run, RUN_STATE, i, false, NULL);
         }
     }
-    if (now->hold != run->moment.hold && now->hold != GROUP_HOLD_NONE) {
-        trace_first(run, SCENARIO_NEVER_HOLD);
+    if (now->blocked != run->moment.blocked && now->blocked != GROUP_BLOCKED_NONE) {
+        trace_first(run, SCENARIO_NEVER_BLOCKED);
     }
     if (now->serves == 0 && run->served_once) {
         trace_first(run, SCENARIO_NEVER_NOBODY);
     }
-    if (now->hold != GROUP_HOLD_NONE && now->hold != run->moment.hold) {
-        const char *why = controller_group(run->instance[now->hold_instance].controller)->hold_why;
+    if (now->blocked != GROUP_BLOCKED_NONE && now->blocked != run->moment.blocked) {
+        const char *why =
+            controller_group(run->instance[now->hold_instance].controller)->blocked_why;
 
-        if (now->hold == GROUP_HOLD_FROZEN && run->frozen_ms < 0) {
+        if (now->blocked == GROUP_BLOCKED_FROZEN && run->frozen_ms < 0) {
             run->frozen_ms = run->sim->now_ms;
             snprintf(run->frozen, sizeof run->frozen, "%s", why);
-        } else if (now->hold == GROUP_HOLD_POLICY && run->broken_ms < 0) {
+        } else if (now->blocked == GROUP_BLOCKED_POLICY && run->broken_ms < 0) {
             run->broken_ms = run->sim->now_ms;
             snprintf(run->broken, sizeof run->broken, "%s", why);
         }

@@ -16,7 +16,7 @@ static const char *const never_words[SCENARIO_NEVERS] = {
     [SCENARIO_NEVER_FAILBACK] = "no failback",
     [SCENARIO_NEVER_FAILED] = "no move that is undone",
     [SCENARIO_NEVER_FENCE] = "no fence",
-    [SCENARIO_NEVER_HOLD] = "no hold",
+    [SCENARIO_NEVER_BLOCKED] = "no hold",
     [SCENARIO_NEVER_COMMAND] = "no command that changes anything",
 };
 
@@ -58,9 +58,10 @@ static void say_span(char *text, const struct scenario_expect *expect)
     }
 }
 
-static const char *hold_word(int hold)
+static const char *hold_word(int blocked)
 {
-    return hold == SCENARIO_HOLD_ANY ? "any" : group_hold_name((enum group_hold)hold);
+    return blocked == SCENARIO_BLOCKED_ANY ? "any"
+                                           : group_blocked_name((enum group_blocked)blocked);
 }
 
 static void say_moves(char *text, const struct scenario_expect *expect)
@@ -112,11 +113,11 @@ static void say_expected(const struct run *run, const struct scenario_expect *ex
         verdict_say(text, "%s to serve", run_node_name(run, expect->node));
         say_span(text, expect);
         break;
-    case SCENARIO_EXPECT_HOLD:
-        if (expect->hold == GROUP_HOLD_NONE) {
+    case SCENARIO_EXPECT_BLOCKED:
+        if (expect->blocked == GROUP_BLOCKED_NONE) {
             verdict_say(text, "no hold");
         } else {
-            verdict_say(text, "hold: %s", hold_word(expect->hold));
+            verdict_say(text, "hold: %s", hold_word(expect->blocked));
         }
         say_span(text, expect);
         break;
@@ -207,8 +208,8 @@ static void say_was(const struct run *run, const struct scenario_expect *expect,
         break;
     default:
         verdict_say(
-            why, watch->was.hold == GROUP_HOLD_NONE ? "no hold" : "hold: %s",
-            group_hold_name(watch->was.hold));
+            why, watch->was.blocked == GROUP_BLOCKED_NONE ? "no hold" : "hold: %s",
+            group_blocked_name(watch->was.blocked));
         break;
     }
     verdict_say(why, " at %s", scenario_time(watch->at_ms, time));
@@ -272,7 +273,7 @@ static bool held(const struct run *run, const struct scenario_expect *expect, ch
     case SCENARIO_EXPECT_STATE:
     case SCENARIO_EXPECT_OWNER:
     case SCENARIO_EXPECT_SERVES:
-    case SCENARIO_EXPECT_HOLD:
+    case SCENARIO_EXPECT_BLOCKED:
         return span_held(run, expect, why);
     case SCENARIO_EXPECT_OUTAGE:
         return outage_held(run, expect, why);

@@ -138,7 +138,7 @@ void sim_account(struct sim *sim)
             sim->inside->sight_ms[i] += passed_ms;
         }
     }
-    if (sim->count.serving > 1) {
+    if (sim->count.running > 1) {
         sim->count.two_ms += passed_ms;
         sim->count.two_woken_ms += sim->inside->two_woken ? passed_ms : 0;
         sim->count.two_blamed_ms += sim->inside->two_blamed ? passed_ms : 0;
@@ -302,7 +302,7 @@ void availability_count(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     bool client, changed;
-    int serving = availability_replaced(sim), i;
+    int running = availability_replaced(sim), i;
 
     replica_update(sim);
     client = client_served(sim);
@@ -313,11 +313,11 @@ void availability_count(struct sim *sim, enum serve_cause cause)
     for (i = 0; i < sim->n_nodes; i++) {
         bool serves = sim_serves(sim, i);
 
-        serving += serves;
-        changed = changed || serves != inside->serving_known[i];
-        inside->serving_known[i] = serves;
+        running += serves;
+        changed = changed || serves != inside->running_known[i];
+        inside->running_known[i] = serves;
     }
-    if (serving > 1) {
+    if (running > 1) {
         keep_blame(sim);
     } else {
         inside->two_blamed = inside->two_woken = false;
@@ -329,7 +329,7 @@ void availability_count(struct sim *sim, enum serve_cause cause)
     if (!client && sim->count.client) {
         sim->count.unserved_ms = sim->now_ms;
     }
-    sim->count.serving = serving;
+    sim->count.running = running;
     sim->count.client = client;
     if (changed && sim->on_trace != NULL) {
         sim->on_trace(

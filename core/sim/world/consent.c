@@ -43,7 +43,7 @@ static void start_ask(struct sim *sim, struct event *event, const struct world_r
     snprintf(
         event->more->talk->owner, sizeof event->more->talk->owner, "%s", request->u.peer.owner);
     event->more->talk->epoch = request->u.peer.epoch;
-    event->more->talk->hold_ms = request->u.peer.hold_ms;
+    event->more->talk->consent_ms = request->u.peer.consent_ms;
     if (event->node == GROUP_NOBODY) {
         sim_response_set(event, END_UNASKED, "there is no node of that name");
         sim_response_no(sim, event, END_UNASKED);
@@ -145,7 +145,8 @@ void sim_consent_result(
     const struct peer_talk *talk = event->more->talk;
 
     if (event->op == WORLD_PEER_LISTEN && event->end == END_SAID) {
-        *question = (struct world_question){talk->ticket, talk->owner, talk->epoch, talk->hold_ms};
+        *question =
+            (struct world_question){talk->ticket, talk->owner, talk->epoch, talk->consent_ms};
         result->question = question;
     }
 }

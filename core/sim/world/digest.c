@@ -124,16 +124,16 @@ static uint64_t mix_links(uint64_t hash, const struct sim *sim, bool *lossy)
     return hash;
 }
 
-static uint64_t mix_spells(uint64_t hash, const struct sim *sim)
+static uint64_t mix_injected_faults(uint64_t hash, const struct sim *sim)
 {
     int i;
 
-    for (i = 0; i < sim->n_spells; i++) {
-        const struct sim_spell *spell = &sim->spells[i];
+    for (i = 0; i < sim->n_injected; i++) {
+        const struct sim_injected_fault *injected = &sim->injected_faults[i];
 
-        hash = digest_mix(digest_mix_text(hash, spell->effect), (uint64_t)spell->kind);
-        hash = digest_mix(hash, (uint64_t)(spell->node + 1) << 32 | (uint64_t)spell->times);
-        hash = digest_mix(hash, (uint64_t)spell->ms);
+        hash = digest_mix(digest_mix_text(hash, injected->effect), (uint64_t)injected->kind);
+        hash = digest_mix(hash, (uint64_t)(injected->node + 1) << 32 | (uint64_t)injected->times);
+        hash = digest_mix(hash, (uint64_t)injected->ms);
     }
     return hash;
 }
@@ -142,7 +142,7 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
 {
     uint64_t hash = digest_mix(
         3, event->kind | (uint64_t)event->phase << 8 | (uint64_t)event->op << 16 |
-               (uint64_t)event->spell << 24);
+               (uint64_t)event->injected << 24);
 
     if (event->phase == PHASE_WAITS && event->holds) { /* since when is all the same */
         return digest_mix(
@@ -186,7 +186,7 @@ uint64_t sim_digest(const struct sim *sim)
         hash = mix_node(hash, sim, i);
     }
     hash = mix_links(hash, sim, &lossy);
-    hash = mix_spells(hash, sim);
+    hash = mix_injected_faults(hash, sim);
     hash = mix_clock(hash, sim, GROUP_NOBODY, sim->drift_ppm);
     for (i = 0; i < sim->n_addresses; i++) {
         const struct sim_address *address = &sim->address[i];

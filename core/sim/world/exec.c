@@ -48,44 +48,44 @@ static bool takes_down(const char *verb)
 
 /* ---- Spells ------------------------------------------------------------------------------ */
 
-static bool concerns(const struct sim_spell *spell, const struct event *event)
+static bool concerns(const struct sim_injected_fault *injected, const struct event *event)
 {
     char wanted[SIM_NAME_MAX], thing[SIM_NAME_MAX];
-    const char *wanted_verb = exec_split(spell->effect, wanted);
+    const char *wanted_verb = exec_split(injected->effect, wanted);
     const char *verb = exec_split(event->more->words, thing);
 
-    if (spell->node != GROUP_NOBODY && spell->node != event->node) {
+    if (injected->node != GROUP_NOBODY && injected->node != event->node) {
         return false;
     }
     if (wanted_verb == NULL || verb == NULL) {
-        return strcmp(spell->effect, event->more->words) == 0;
+        return strcmp(injected->effect, event->more->words) == 0;
     }
     return strcmp(wanted_verb, verb) == 0 && model_means(wanted, thing);
 }
 
-struct exec_delays exec_spells(struct sim *sim, struct event *event)
+struct exec_delays exec_injected_faults(struct sim *sim, struct event *event)
 {
     struct exec_delays delays = {0};
     int i = 0;
 
-    while (i < sim->n_spells) {
-        struct sim_spell *spell = &sim->spells[i];
+    while (i < sim->n_injected) {
+        struct sim_injected_fault *injected = &sim->injected_faults[i];
 
-        if (!concerns(spell, event)) {
+        if (!concerns(injected, event)) {
             i++;
             continue;
         }
-        if (spell->kind == SIM_ACTION_SLOW) {
-            delays.work_ms += spell->ms;
-        } else if (spell->kind == SIM_ACTION_LATE) {
-            delays.way_ms += spell->ms;
-        } else if (spell->kind == SIM_ACTION_TWICE) {
-            delays.again_ms = spell->ms;
+        if (injected->kind == SIM_ACTION_SLOW) {
+            delays.work_ms += injected->ms;
+        } else if (injected->kind == SIM_ACTION_LATE) {
+            delays.way_ms += injected->ms;
+        } else if (injected->kind == SIM_ACTION_TWICE) {
+            delays.again_ms = injected->ms;
         } else {
-            event->spell = (uint8_t)spell->kind;
+            event->injected = (uint8_t)injected->kind;
         }
-        if (spell->times > 0 && --spell->times == 0) {
-            memmove(spell, spell + 1, (size_t)(--sim->n_spells - i) * sizeof *spell);
+        if (injected->times > 0 && --injected->times == 0) {
+            memmove(injected, injected + 1, (size_t)(--sim->n_injected - i) * sizeof *injected);
         } else {
             i++;
         }
@@ -282,11 +282,11 @@ static void affect(struct sim *sim, struct event *event)
     const char *verb = exec_split(event->more->words, thing);
 
     event->effect = false;
-    if (event->spell == SIM_ACTION_FAILS || event->spell == SIM_ACTION_DENIES) {
+    if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_DENIES) {
         event->end = END_FAILS;
         event->code = 1;
     }
-    if (event->spell == SIM_ACTION_FAILS || event->spell == SIM_ACTION_LIES || verb == NULL) {
+    if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_LIES || verb == NULL) {
         return;
     }
     if (watcher_serve(sim, event) || replica_serve(sim, event) || power(sim, event, thing, verb) ||
@@ -312,7 +312,7 @@ static void affect(struct sim *sim, struct event *event)
         return;
     }
     change_all(sim, event, thing, verb);
-    if (event->spell == SIM_ACTION_DENIES && event->end == END_REFUSES) {
+    if (event->injected == SIM_ACTION_DENIES && event->end == END_REFUSES) {
         event->end = END_FAILS;
     }
 }

@@ -353,17 +353,18 @@ void sim_fencing_token_work(struct sim *sim, struct event *event)
 
     older = there->epoch < wanted->epoch ||
             (there->epoch == wanted->epoch && there->token == wanted->token);
-    fails = event->spell == SIM_ACTION_FAILS || event->spell == SIM_ACTION_DENIES;
+    fails = event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_DENIES;
     event->effect = false;
     event->code = -1;
-    if (writes && older && event->spell != SIM_ACTION_FAILS && event->spell != SIM_ACTION_LIES) {
+    if (writes && older && event->injected != SIM_ACTION_FAILS &&
+        event->injected != SIM_ACTION_LIES) {
         *there = *wanted;
     }
     if (fails) {
-        sim_response_set(event, END_UNASKED, "mark.write fails");
+        sim_response_set(event, END_UNASKED, "token.write fails");
         return;
     }
-    if (writes && event->spell == SIM_ACTION_LIES) {
+    if (writes && event->injected == SIM_ACTION_LIES) {
         sim_response_set(event, END_SAID, "epoch %" PRId64, wanted->epoch);
         return;
     }

@@ -27,11 +27,11 @@
 
 #include "sim/world/sim.h"
 
-#define SIM_WORDS_MAX  96 /* "service:postfix.start" */
-#define SIM_SPELLS_MAX 32
-#define SIM_MOVES_MAX  (SIM_THINGS_MAX * 2)
-#define SIM_KNOWN_MAX  (SIM_THINGS_MAX * 2)
-#define SIM_WALL_MS    INT64_C(1767225600000) /* 2026-01-01T00:00:00Z, at time 0 */
+#define SIM_WORDS_MAX           96 /* "service:postfix.start" */
+#define SIM_INJECTED_FAULTS_MAX 32
+#define SIM_MOVES_MAX           (SIM_THINGS_MAX * 2)
+#define SIM_KNOWN_MAX           (SIM_THINGS_MAX * 2)
+#define SIM_WALL_MS             INT64_C(1767225600000) /* 2026-01-01T00:00:00Z, at time 0 */
 
 /* ---- queue.c ----------------------------------------------------------------------------- */
 
@@ -128,18 +128,18 @@ struct event {
     int8_t to;       /* the place that is asked */
     int8_t node;     /* the node that it is about, or GROUP_NOBODY */
     uint8_t kind, phase, end;
-    uint8_t spell; /* enum sim_fault_kind of it, or 0 for none: SIM_CRASH is no spell */
-    uint8_t op;    /* of the kind: enum world_address_op, event_hook, kv_call_kind … */
-    bool asks;     /* EXEC: `words` is a question */
-    bool foreign;  /* EXEC: the program is for the other operating system */
-    bool starts;   /* as in its request */
-    bool effect;   /* something is still to be changed on the node */
-    bool applied;  /* the effect has taken place; RECORD: it is durable */
-    bool lost;     /* RECORD: not written, the daemon was killed; an order: its machine went off */
-    bool held;     /* due while its Baton hung: waits until that goes on */
-    bool parked;   /* likewise, its node */
-    bool holds;    /* PROBE: the connection stays open */
-    bool taken;    /* PROBE: the connection is taken by a service that hangs */
+    uint8_t injected; /* enum sim_fault_kind of it, or 0 for none: SIM_CRASH is no spell */
+    uint8_t op;       /* of the kind: enum world_address_op, event_hook, kv_call_kind … */
+    bool asks;        /* EXEC: `words` is a question */
+    bool foreign;     /* EXEC: the program is for the other operating system */
+    bool starts;      /* as in its request */
+    bool effect;      /* something is still to be changed on the node */
+    bool applied;     /* the effect has taken place; RECORD: it is durable */
+    bool lost;   /* RECORD: not written, the daemon was killed; an order: its machine went off */
+    bool held;   /* due while its Baton hung: waits until that goes on */
+    bool parked; /* likewise, its node */
+    bool holds;  /* PROBE: the connection stays open */
+    bool taken;  /* PROBE: the connection is taken by a service that hangs */
 };
 
 enum event_hook {
@@ -214,7 +214,7 @@ enum serve_cause { /* of a change */
     SERVE_BY_COMMAND,
 };
 
-struct sim_spell { /* an ACTION fault that is in force */
+struct sim_injected_fault { /* an ACTION fault that is in force */
     enum sim_fault_kind kind;
     int node; /* or GROUP_NOBODY: any */
     int times;
@@ -269,7 +269,7 @@ struct sim_inside {
     struct sim_guard guard[SIM_NODES_MAX];
     bool sight[SIM_NODES_MAX];       /* whoever acts there could look */
     int64_t sight_ms[SIM_NODES_MAX]; /* how long in all it could be looked at while it ran */
-    bool serving_known[SIM_NODES_MAX];
+    bool running_known[SIM_NODES_MAX];
     uint64_t loss_state; /* random, for lost packets only */
 };
 
@@ -468,7 +468,7 @@ struct exec_delays {
     int64_t again_ms;        /* a copy arrives so much later; 0: none does */
 };
 /* Apply the spells on what it changes. */
-struct exec_delays exec_spells(struct sim *sim, struct event *event);
+struct exec_delays exec_injected_faults(struct sim *sim, struct event *event);
 /* The thing of "service:postfix.start" and, returned, its verb. NULL: there is no dot. */
 const char *exec_split(const char *words, char thing[SIM_NAME_MAX]);
 /* It runs on its node now: change the model, or answer from it. */
@@ -533,7 +533,7 @@ void sim_store_strike(struct sim *sim, enum sim_fault_kind kind);
 
 struct peer_talk {
     char owner[GROUP_NAME_MAX];
-    int64_t epoch, hold_ms;
+    int64_t epoch, consent_ms;
     uint64_t ticket;
     bool asked; /* ASK: a LISTEN has taken it */
 };

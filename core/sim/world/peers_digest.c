@@ -7,11 +7,11 @@ static uint64_t mix_member(uint64_t hash, const struct group_member *member)
     int i;
 
     hash = digest_mix(
-        hash, (uint64_t)member->state | (uint64_t)member->serving << 8 |
-                  (uint64_t)member->fit << 16 | (uint64_t)member->rests << 24 |
+        hash, (uint64_t)member->state | (uint64_t)member->running << 8 |
+                  (uint64_t)member->healthy << 16 | (uint64_t)member->rests << 24 |
                   (uint64_t)(member->request.id != 0) << 25 |
-                  (uint64_t)(member->reply.id != 0) << 26 | (uint64_t)member->hold << 32);
-    hash = digest_mix(digest_mix_text(hash, member->fit_why), member->policy);
+                  (uint64_t)(member->reply.id != 0) << 26 | (uint64_t)member->blocked << 32);
+    hash = digest_mix(digest_mix_text(hash, member->health_why), member->policy);
     for (i = 0; i < GROUP_RESOURCES_MAX && member->resource[i] != GROUP_RESOURCE_UNKNOWN; i++) {
         hash = digest_mix(hash, member->resource[i]);
     }
@@ -194,7 +194,7 @@ uint64_t peers_digest_mix_event(uint64_t hash, const struct sim *sim, const stru
     if (more->talk != NULL) {
         hash = digest_mix_text(hash, more->talk->owner);
         hash = digest_mix(hash, (uint64_t)more->talk->epoch << 1 | more->talk->asked);
-        hash = digest_mix(hash, (uint64_t)more->talk->hold_ms);
+        hash = digest_mix(hash, (uint64_t)more->talk->consent_ms);
     }
     return hash;
 }

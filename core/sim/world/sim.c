@@ -66,7 +66,7 @@ void sim_free(struct sim *sim)
     sim_store_close(sim);
     queue_stop(sim);
     memory_free(sim->inside);
-    memory_free(sim->spells);
+    memory_free(sim->injected_faults);
     memory_free(sim->trace);
     memory_free(sim);
 }

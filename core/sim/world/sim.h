@@ -79,7 +79,7 @@ enum sim_place {
     SIM_CONTROLLER = 0,
     SIM_CONTROLLER2, /* if two share the group; its clock is the first one's */
     SIM_CLIENT,
-    SIM_GATEWAY, /* and all that lies behind it: witnesses, names that are no node's */
+    SIM_GATEWAY, /* and all that lies behind it: ping hosts, names that are no node's */
     SIM_SHARE,   /* the server of the shared directory */
     SIM_STORE,   /* the lease store */
     SIM_NODE,    /* node i is place SIM_NODE + i */
@@ -129,7 +129,7 @@ enum sim_fault_kind {
     SIM_CUT, /* a link */
     SIM_LOSSY,
     SIM_SLOW,
-    SIM_MEND,
+    SIM_RESTORE_LINK,
     SIM_LOSE_SHARE, /* on one node or, with SIM_NOWHERE, for all */
     SIM_READ_ONLY_SHARE,
     SIM_RESTORE_SHARE,
@@ -421,7 +421,7 @@ struct sim {
     sim_trace_fn *on_trace;    /* may be NULL */
     void *on_trace_arg;
     struct {         /* kept at every change of the model; `sim_account` brings it up to now */
-        int serving; /* nodes that serve now */
+        int running; /* nodes that serve now */
         bool client; /* is the client served? */
         int64_t since_ms;
         int64_t outage_ms, outage_longest_ms; /* since sim_account_from */
@@ -433,11 +433,11 @@ struct sim {
         int64_t two_first_ms;  /* when that first began; -1: never */
         int64_t unserved_ms;   /* since when the client is not served, if it isn't */
     } count;
-    struct sim_queue *queue;   /* what is due */
-    struct sim_store *store;   /* the lease store */
-    struct sim_inside *inside; /* what is nobody else's */
-    struct sim_spell *spells;  /* ACTION faults that are in force */
-    int n_spells;
+    struct sim_queue *queue;                    /* what is due */
+    struct sim_store *store;                    /* the lease store */
+    struct sim_inside *inside;                  /* what is nobody else's */
+    struct sim_injected_fault *injected_faults; /* ACTION faults that are in force */
+    int n_injected;
     uint64_t random_state;
     int64_t steps; /* events taken, in all */
     int64_t stuck; /* events taken since the clock last moved */

@@ -73,8 +73,8 @@ static void start_probe(
     event->end = (uint8_t)(place >= SIM_NODE ? listens(sim, place, port, patient) : END_ANSWERED);
     if (event->end != END_ANSWERED) {
         event->effect = event->asks = false;
-    } else if (event->effect && sim->n_spells > 0) {
-        struct exec_delays delays = exec_spells(sim, event);
+    } else if (event->effect && sim->n_injected > 0) {
+        struct exec_delays delays = exec_injected_faults(sim, event);
 
         delay_ms += delays.way_ms + delays.work_ms;
     }
@@ -306,8 +306,8 @@ static void start_on_node(struct sim *sim, struct event *event, const char *node
         sim_response_no(sim, event, END_LOCKED);
         return;
     }
-    if (event->effect && sim->n_spells > 0) {
-        delays = exec_spells(sim, event);
+    if (event->effect && sim->n_injected > 0) {
+        delays = exec_injected_faults(sim, event);
     }
     work_ms += delays.work_ms;
     event->effect = event->effect && work_ms <= most_ms; /* timeout(1) ends it on the node */
@@ -421,7 +421,7 @@ static void start_fencing_token(
     event->kind = EVENT_FENCING_TOKEN;
     event->op = (uint8_t)request->u.fencing_token.op;
     event->effect = writes;
-    queue_more(event, writes ? "mark.write" : "");
+    queue_more(event, writes ? "token.write" : "");
     if (writes) {
         event->more->fencing_token.epoch = request->u.fencing_token.epoch;
         event->more->fencing_token.token = request->u.fencing_token.token;

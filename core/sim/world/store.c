@@ -313,7 +313,7 @@ void sim_store_wake(struct sim *sim)
     }
 }
 
-/* Only for who looks on: see sim_holder. */
+/* Only for who looks on: see sim_owner. */
 static void store_changed(struct sim *sim)
 {
     struct sim_store *store = sim->store;

@@ -33,7 +33,7 @@ fresh_nodes
 sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\" client-ca=\"$work/ca.pem\">\n    <client name=\"alice\" role=\"operator\"/><client name=\"late\" role=\"operator\"/></api>\n  &," \
     "$work/baton.xml"
 start_daemon batond.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 BATON_SOCKET=$work/control.sock timeout -k 5 240 node "$here/../api/ask.mjs" "$port" "$work" \
     "$build/tools/baton/baton"
 rc=$?

@@ -33,7 +33,7 @@ add() { # GROUP N…: its file, for each of these batonds
     for n in "$@"; do
         mkdir -p "$work/$n/conf.d"
         cat >"$work/$n/conf.d/$group.xml" <<XML
-<group name="$group"><marks keep="no"/><readiness enabled="no"/>
+<group name="$group"><fencing-tokens keep="no"/><readiness enabled="no"/>
   <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$group"/><set name="every" value="0.5"/>${settings:-}</policy>
   <node name="server01" address="127.0.0.1" priority="1">$reach</node>
   <node name="server02" address="127.0.0.2" priority="2">$reach</node>
@@ -66,7 +66,7 @@ of() { # N WORD…
 }
 reloads() { of "$1" reload >"$work/said"; }
 refuses() { ! reloads "$1" && grep -qF -- "$2" "$work/said"; }
-watched() { # N…: the groups that have a holder, in one line
+watched() { # N…: the groups that have an active node, in one line
     local n
     for n in "$@"; do
         of "$n" status --json | jq -r '.groups[] | select(.active_node != null) | .name' 2>/dev/null

@@ -21,11 +21,11 @@ mkdir -m 700 "$work/state"
 mount -t tmpfs -o size=4m,mode=700 tmpfs "$work/state" || fail "no tmpfs"
 mounted=$work/state
 start_daemon reserve.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted, with room in reserve"
+wait_for 20 owner_is server01 || fail "server01 is not adopted, with room in reserve"
 wait_for 20 test -s "$work/state/journal.db-reserve" || fail "no room is kept"
 dd if=/dev/zero of="$work/state/ballast" bs=4k 2>/dev/null
 rm -f "$work/nodes/server01.ok"
-wait_for 20 holder_is server02 || fail "a full disk of the monitor stops a failover"
+wait_for 20 owner_is server02 || fail "a full disk of the monitor stops a failover"
 wait_for 20 grep -q 'event=journal .*its file system is nearly full, only moves are still recorded' "$work/reserve.log" || fail "nobody is told"
 rm "$work/state/ballast"
 wait_for 20 test -s "$work/state/journal.db-reserve" || fail "the room is not kept again"
@@ -39,7 +39,7 @@ fresh_nodes
 mount -t tmpfs -o size=1m,mode=700 tmpfs "$work/state" || fail "no tmpfs"
 mounted=$work/state
 start_daemon first.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 
 # The journal's log has room of its own, which is used again and again; it is taken away, too.
 sqlite3 "$work/state/journal.db" 'PRAGMA wal_checkpoint(TRUNCATE)' >/dev/null || fail "the log keeps its room"
@@ -56,7 +56,7 @@ ask pause files --reason "somebody looks" --json | grep -q "in effect, but not i
 rm "$work/state/ballast"
 resumed() { ask resume files >/dev/null; }
 wait_for 20 resumed || fail "no end of the pause when there is room"
-wait_for 20 holder_is server02 || fail "it does not go on when there is room"
+wait_for 20 owner_is server02 || fail "it does not go on when there is room"
 check_history
 jq -e '(if type == "array" then . else .rows end)
     | any(.[]; .kind == "blocked" and .name == "journal")' "$work/history.json" >/dev/null ||

@@ -43,7 +43,7 @@ fresh() { # DEADLINE
 
 begin() {
     start_daemon daemon.log
-    wait_for 60 holder_is server01 || fail "server01 is not adopted"
+    wait_for 60 owner_is server01 || fail "server01 is not adopted"
 }
 
 # ---- One that hangs does not hold up the move, and does not outlive a daemon that is killed ----
@@ -53,7 +53,7 @@ hook failover 10-hangs "trap '' TERM HUP" 'setsid -f sleep 600' 'sleep 600 &' 't
 begin
 rm "$work/nodes/server01.ok"
 wait_for 60 is_there hangs || fail "the hook is not run"
-wait_for 50 holder_is server02 || fail "the service does not move while a hook hangs"
+wait_for 50 owner_is server02 || fail "the service does not move while a hook hangs"
 [ "$(left)" -ge 3 ] || fail "the hook has ended before its time"
 pass
 stop_daemon
@@ -78,7 +78,7 @@ hook failover 90-good 'touch failover.told'
 hook completed 10-good 'touch completed.told'
 begin
 rm "$work/nodes/server01.ok"
-wait_for 60 holder_is server02 || fail "the service does not move beside such hooks"
+wait_for 60 owner_is server02 || fail "the service does not move beside such hooks"
 wait_for 60 is_there failover.told || fail "the last hook of the event is not run"
 wait_for 60 is_there completed.told || fail "the hooks of the next event are not run"
 ! is_there never || fail "one that others may write, or that is not executable, was run"
@@ -107,11 +107,11 @@ touch "$work/nodes/server01.ok"
 wait_for 60 eval 'ask status --json | jq -e ".groups[0].nodes[] | select(.name == \"server01\") | .state == \"Standby\"" >/dev/null' ||
     fail "server01 is not well again"
 ! ask failover files --wait || fail "a planned move is made though its hook hangs"
-holder_is server02 || fail "a move that is not made has changed something"
+owner_is server02 || fail "a move that is not made has changed something"
 wait_for 20 none_left || fail "$(left) processes of a hook that was asked are left"
 hook before-move 10-hangs 'setsid -f sleep 600' 'exit 0'
 ask failover files --wait || fail "a planned move is not made though its hook says yes"
-wait_for 20 holder_is server01 || fail "a planned move has not moved the service"
+wait_for 20 owner_is server01 || fail "a planned move has not moved the service"
 wait_for 20 none_left || fail "$(left) processes of a hook that said yes are left"
 pass
 
@@ -134,7 +134,7 @@ else
     as_nobody=()
 fi
 start_daemon daemon.log "${as_nobody[@]}"
-wait_for 60 holder_is server01 || fail "server01 is not adopted"
+wait_for 60 owner_is server01 || fail "server01 is not adopted"
 ask failover files --wait || fail "no planned move"
 hook blocked 10-good 'id -un; echo "$BATON_ACTIVE_NODE $BATON_TEST"'
 try_event blocked || fail "a hook that ends well fails in a test"
@@ -163,6 +163,6 @@ wait_for 60 is_there unexpected-instance.over || fail "that a rogue is stopped i
 # A service that dies so soon after its start is moved, if another node can take it.
 ask maintenance files server01 --reason test >/dev/null || fail "no maintenance"
 rm "$work/nodes/server02.up"
-wait_for 60 is_there remediation.over || fail "that a remedy is done is not known"
+wait_for 60 is_there remediation.over || fail "that a remediation is done is not known"
 pass
 echo "$passed passed, 0 failed"

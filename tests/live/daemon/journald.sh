@@ -79,7 +79,7 @@ start_daemon web.log as_service
 
 ok "a service has fields without any <log>" finds '^level=info group=web' BATON_GROUP=web
 ok "a first start without the other peer is ordered" ask failover web
-ok "it owns the group" holder_is server01
+ok "it owns the group" owner_is server01
 stop_daemon
 ok "the guardian's lines have the group, too" finds 'the service is stopped' -t baton-guardian BATON_GROUP=web
 

@@ -29,7 +29,7 @@ up_or_gone() {
 
 # shellcheck disable=SC2317
 gone_or_on() {
-    gone || holder_is "$1"
+    gone || owner_is "$1"
 }
 
 # shellcheck disable=SC2317
@@ -39,7 +39,7 @@ fit_again() {
 
 # shellcheck disable=SC2317
 one_serves() {
-    holder_is server01 || holder_is server02
+    owner_is server01 || owner_is server02
 }
 
 # Kills at write N, of a failover and then of a failback; false where it got through.
@@ -54,7 +54,7 @@ kill_at() { # N
     wait_for 20 gone_or_on server02 || fail "kill at write $n: neither killed nor moved"
     if ! gone; then
         touch "$work/nodes/server01.ok"
-        wait_for 20 fit_again || fail "kill at write $n: server01 is not fit again"
+        wait_for 20 fit_again || fail "kill at write $n: server01 is not healthy again"
         ask failback files --reason "back again" >/dev/null
         wait_for 20 gone_or_on server01 || fail "kill at write $n: neither killed nor moved back"
         end=either
@@ -65,7 +65,7 @@ kill_at() { # N
     if [ $end = either ]; then
         wait_for 20 one_serves || fail "kill at write $n: none serves alone after the restart"
     else
-        wait_for 20 holder_is server02 || fail "kill at write $n: server02 does not serve after the restart"
+        wait_for 20 owner_is server02 || fail "kill at write $n: server02 does not serve after the restart"
     fi
 }
 

@@ -38,7 +38,7 @@ LUA
     for ((i = 1; i <= count; i++)); do
         cat <<XML
   <group name="group$i">
-    <marks keep="no"/><readiness enabled="no"/><policy file="$work/quiet.lua"/>
+    <fencing-tokens keep="no"/><readiness enabled="no"/><policy file="$work/quiet.lua"/>
     <node name="server01" address="127.0.0.1" priority="1"><ssh/></node>
     <node name="server02" address="127.0.0.2" priority="2"><ssh/></node>
   </group>

@@ -39,14 +39,14 @@ stand_still() { # SECONDS
 fresh_nodes
 export BATON_STEP_CLOCK=$work/clock
 start_daemon first.log env LD_PRELOAD="$build/tests/live/libstep_clock.so"
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
-wait_for 20 all_fit || fail "not all are fit"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
+wait_for 20 all_fit || fail "not all are healthy"
 before=$(moves)
 
 stand_still 3
 wait_for 20 logged 'event=stale .*stood still' || fail "nobody noticed that it stood still"
 wait_for 20 all_fit || fail "not steady again"
-holder_is server01 || fail "server01 holds it no more"
+owner_is server01 || fail "server01 holds it no more"
 [ "$(moves)" = "$before" ] || fail "something was moved"
 ok "it stood still for 3 s: noticed, all asked anew, nothing moved"
 
@@ -63,13 +63,13 @@ for ns in 3600000000000 -7200000000000; do
     since=$(probes)
     echo $ns >"$work/clock.new" && mv "$work/clock.new" "$work/clock"
     wait_for 20 looked_around "$since" || fail "no probe is made any more"
-    all_fit || fail "not all are fit"
-    holder_is server01 || fail "server01 holds it no more"
+    all_fit || fail "not all are healthy"
+    owner_is server01 || fail "server01 holds it no more"
     [ "$(moves)" = "$before" ] || fail "something was moved"
     ok "its clock was set by $((ns / 1000000000)) s: nothing moved, 40 probes later"
 done
 
 rm -f "$work/nodes/server01.ok"
-wait_for 20 holder_is server02 || fail "no failover after all that"
+wait_for 20 owner_is server02 || fail "no failover after all that"
 ok "and a server that fails is failed over from"
 echo "$passed passed, 0 failed"

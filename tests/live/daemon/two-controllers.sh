@@ -24,7 +24,7 @@ trap 'stop_second; clean_up' EXIT
 configure() {
     fresh_nodes
     rm -rf "$work/state" "$work/state2" "$work/marks"
-    sed -i "/server02/s,<ssh/>,<local/>,; s,<group name=\"files\">,&<marks directory=\"$work/marks\"/>," "$work/baton.xml"
+    sed -i "/server02/s,<ssh/>,<local/>,; s,<group name=\"files\">,&<fencing-tokens directory=\"$work/marks\"/>," "$work/baton.xml"
     sed "s,$work/state\",$work/state2\",; s,$work/control.sock,$work/control2.sock," "$work/baton.xml" >"$work/second.xml"
     chmod go-w "$work/second.xml"
 }
@@ -55,15 +55,15 @@ one_serves() { [ "$(serving)" = 1 ]; }
 
 configure
 start_daemon first.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 stop_daemon
 cp -R "$work/state" "$work/state2"
 start_daemon first-again.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted again"
+wait_for 20 owner_is server01 || fail "server01 is not adopted again"
 ask failover files --to server02 --wait >/dev/null || fail "no move"
 start_second second.log
 wait_for 20 second_held_by epoch || fail "the old copy does not hold"
-holder_is server02 || fail "the old copy touched what serves"
+owner_is server02 || fail "the old copy touched what serves"
 grep -q 'was given epoch 2 by another controller, and this one is at' "$work/second.log" ||
     fail "the log does not say why"
 passed=$((passed + 1))
@@ -78,16 +78,16 @@ passed=$((passed + 1))
 stop_second
 stop_daemon
 
-# ---- Both run from the same copy, and both see the holder fail
+# ---- Both run from the same copy, and both see the active node fail
 
 configure
 start_daemon first.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 stop_daemon
 cp -R "$work/state" "$work/state2"
 start_daemon first-again.log
 start_second second.log
-wait_for 20 holder_is server01 || fail "the first does not adopt server01"
+wait_for 20 owner_is server01 || fail "the first does not adopt server01"
 wait_for 20 second_has server01 || fail "the second does not adopt server01"
 rm -f "$work/nodes/server01.ok"
 wait_for 60 one_holds || fail "neither of the two holds"

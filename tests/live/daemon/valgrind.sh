@@ -13,7 +13,7 @@ printf '{\n  memmove\n  Memcheck:Overlap\n  fun:__memcpy_chk\n}\n' >"$LAB_DIR/kn
 LAB_UNDER=(env BATON_SLOWED=50 LD_PRELOAD="$LAB_BUILD/tests/live/libstep_clock.so" valgrind --quiet --error-exitcode=9
     --soname-synonyms=somalloc=NONE --suppressions="$LAB_DIR/known" --num-callers=30 --leak-check=full
     --errors-for-leak-kinds=definite --show-leak-kinds=definite)
-lab_guard timeout=5 fall=2 deadline=30 look_deadline=10 failback=false fence=hook heartbeat=2
+lab_guard timeout=5 fall=2 deadline=30 status_deadline=10 failback=false fence=hook heartbeat=2
 
 lab_power_off server01
 require "server02 takes over" wait_for 90 lab_is_active server02

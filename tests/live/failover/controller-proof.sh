@@ -9,6 +9,6 @@ lab_load nemesis
 # shellcheck disable=SC2034  # for the nemesis
 NEMESIS_FAULTS=(delay-packet{,,,,,,,} isolate kill-mail) NEMESIS_TARGETS=(active other other)
 lab_up mail
-lab_guard every=0.5 timeout=0.5 fall=2 restarts=0 failback=false settle=1 share_every=5 deadline=1.2 look_deadline=1 \
+lab_guard every=0.5 timeout=0.5 fall=2 restarts=0 failback=false settle=1 share_every=5 deadline=1.2 status_deadline=1 \
     start_attempts=1
 nemesis_seeds "${@:2}"

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 lab_up mail
-lab_guard "${LAB_QUICK[@]}" deadline=1.5 look_deadline=1 start_attempts=1
+lab_guard "${LAB_QUICK[@]}" deadline=1.5 status_deadline=1 start_attempts=1
 
 listeners() { # the sessions on server02
     local pid

@@ -32,7 +32,7 @@ for event in maintenance maintenance-end; do
     chmod 755 "$work/hooks/$event.d/log"
 done
 start_daemon daemon.log
-wait_for 60 holder_is server01 || fail "server01 is not adopted"
+wait_for 60 owner_is server01 || fail "server01 is not adopted"
 
 says "there is no such date or time" maintenance files server02 --reason disks --until soon
 says "give a time in the future" maintenance files server02 --reason disks --until 2020-01-01
@@ -45,7 +45,7 @@ wait_for 20 hook_ran "^maintenance server02 $until" || fail "no hook was told of
 
 stop_daemon
 start_daemon again.log
-wait_for 60 holder_is server01 || fail "server01 is not adopted again"
+wait_for 60 owner_is server01 || fail "server01 is not adopted again"
 [ "$(server02 .maintenance_since)" = "$since" ] || fail "the restart has changed when it began"
 says "MAINTENANCE  server02 for .*, ends in 1 h .*disks" status
 says "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check

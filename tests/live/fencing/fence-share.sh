@@ -71,7 +71,7 @@ cat >"$work/baton.xml" <<END
     <resources><address ip="10.9.0.100/24"/></resources><readiness enabled="no"/>
     <policy file="$work/smartermail-nlb.lua">
       $(printf '<set name="%s" value="%s"/>' submission_port 0 imap_port 0 pop3_port 0 web_port 0 winrm_port "$port" \
-        every 1 timeout 1 fall 2 rise 1 settle 0.5 restarts 0 failback false look_deadline 5 \
+        every 1 timeout 1 fall 2 rise 1 settle 0.5 restarts 0 failback false status_deadline 5 \
         nlb_deadline 10 deadline 10)
     </policy>
     <fence kind="share" server="root@10.9.0.9" ssh-config="$work/ssh_config">
@@ -87,7 +87,7 @@ printf '%s\n' 'printf "220 mail\r\n"; while read -r word; do' \
     "case \$word in QUIT*) printf '221 bye\r\n'; exit ;; *) printf '250 ok\r\n' ;; esac; done" >"$work/greet"
 socat TCP-LISTEN:25,fork "EXEC:sh $work/greet" 2>/dev/null &
 ip address add 10.9.0.100 dev lo
-serves() { [ "$(lua 'return lab.serving()')" = "$1" ]; }
+serves() { [ "$(lua 'return lab.running()')" = "$1" ]; }
 preflight_says() { "$build/tools/baton/baton" preflight --config "$work/baton.xml" --json | grep "$1"; }
 
 ok "preflight finds that a reboot would end the fence" preflight_says "a reboot would end the fence"

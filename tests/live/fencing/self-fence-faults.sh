@@ -16,7 +16,7 @@ RECONNECT=6 # seconds from a mended link to a renewal: TCP tries again, ssh logs
 
 # persist SECONDS: lets a fault last that long, but only until the standby serves.
 persist() { wait_for "$1" lab_served_by "$standby" >/dev/null || :; }
-mend() { lab_reconnect && mended=$EPOCHREALTIME; }
+restore_link() { lab_reconnect && mended=$EPOCHREALTIME; }
 log_has_new() { tail -n +"$log_line" "$LAB_DIR/controller/batond.log" | grep -- "$1"; }
 isolate_active() { lab_cut "$active" controller && lab_cut "$active" files; }
 await_revocation() { require "the grant is revoked" wait_for 180 log_has_new 'is revoked'; }

@@ -40,7 +40,7 @@ check "... with its disk" is_mounted server01
 check "... which leaves the other server" not is_mounted server02
 
 lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
-lab_each lab_on rm -rf /var/lib/baton-marks
+lab_each lab_on rm -rf /var/lib/baton-fencing-tokens
 talk() { # QUESTION ANSWER…
     FLAGS=${flags[*]} expect -f - -- "$@" <<'END'
 set timeout 100

@@ -32,7 +32,7 @@ configure() { # PEERS TRANSPORT1 TRANSPORT2
     <resources><address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/>
       <unit name="records.service" port="$SERVICE_PORT"/></resources>
     <policy>
-      <set name="every" value="0.5"/> <set name="timeout" value="20"/> <set name="look_deadline" value="30"/>
+      <set name="every" value="0.5"/> <set name="timeout" value="20"/> <set name="status_deadline" value="30"/>
     </policy>
     <node name="server01" address="10.9.0.1" priority="1">$2</node>
     <node name="server02" address="10.9.0.2" priority="2">$3</node>

@@ -95,16 +95,16 @@ certificate=$work/state/api.crt
 
 configure command
 start_daemon command.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 wait_for 20 answers || fail "the API does not answer"
 start_manager
 fire ServiceDown 127.0.0.1:25
-check "the alarm moves nothing" wait_for 20 holder_is server02
+check "the alarm moves nothing" wait_for 20 owner_is server02
 check "the history does not say who said it" says "server01 is down, says Alertmanager (alertmanager via API from 127.0.0.1): ServiceDown"
 
 # It is repeated each second, and moves nothing more; the all-clear moves it back at once.
 fire ServiceDown 127.0.0.1:25 "$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ)"
-check "the all-clear moves nothing back" wait_for 20 holder_is server01
+check "the all-clear moves nothing back" wait_for 20 owner_is server01
 ask history --json >"$work/history.json"
 check "a repeated alarm moved it again" jq -e '
     [if type == "array" then . else .rows end | .[] | select(.kind == "grant")] | length == 3' "$work/history.json" >/dev/null
@@ -117,10 +117,10 @@ answer=$(post "access_token=$token&source=PRTG&status=Warning&host=127.0.0.1&nam
 check "a warning is no alarm" gets 200 'neither down nor clear'
 answer=$(post "access_token=$token&source=PRTG&status=Down&host=127.0.0.1&name=2041&text=Port 25: no answer")
 check "the form of PRTG is not understood" gets 200 '"result":"moves"'
-check "the alarm of PRTG moves nothing" wait_for 20 holder_is server02
+check "the alarm of PRTG moves nothing" wait_for 20 owner_is server02
 answer=$(post "access_token=$token&source=SolarWinds&status=clear&host=server01&name=2041")
 check "the form of SolarWinds is not understood" gets 200 '"result":"moves"'
-check "its all-clear moves nothing back" wait_for 20 holder_is server01
+check "its all-clear moves nothing back" wait_for 20 owner_is server01
 
 # ---- Who may not, and what is no alarm
 
@@ -132,7 +132,7 @@ answer=$(post '{"status":"down"}' -H "Authorization: Bearer $(ask token add eye 
 check "an observer may send alarms" gets 403 'observer'
 answer=$(post '{"status":"sideways"}' -H "Authorization: Bearer $token")
 check "what is no alarm is not answered with a right one" gets 400 'Example: {'
-check "something of it moved the service" holder_is server01
+check "something of it moved the service" owner_is server01
 
 # ---- Out of the box it is only written down
 
@@ -140,10 +140,10 @@ stop_daemon
 configure ignore
 rm -rf "$work/state"
 start_daemon ignore.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 ask alert files down --node server01 --reason 'port 25 does not answer' >"$work/said" || fail "baton alert is refused"
 check "it is not said how to allow alarms" grep -q 'nothing is moved by it: .*"command"' "$work/said"
 check "the history does not have it" says 'via socket): port 25 does not answer'
-check "an alarm moved the service" holder_is server01
+check "an alarm moved the service" owner_is server01
 
 echo "$passed passed, 0 failed"

@@ -104,14 +104,14 @@ port=$((12000 + $$ % 20000))
 sed -i "s,<control ,<api address=\"127.0.0.1\" port=\"$port\"/>&," "$work/baton.xml"
 follows "no daemon" 3 "UNKNOWN - can't reach batond at .*To do: "
 start_daemon batond.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 follows "all is well" 0 "OK - files runs on server01. server02 is ready. \| 'active'=1;;1:;0;1 .*'health'=[0-9.]+s"
 ask pause files --reason "disk | work" >/dev/null
 follows "a pause" 1 "WARNING - files runs on server01. Baton is paused.*disk / work.*baton resume files \| 'active'=1"
 ask resume files >/dev/null
 rm "$work/nodes/server01.ok"
-wait_for 20 holder_is server02 || fail "it does not fail over"
-follows "a standby that is not fit" 1 "WARNING - files runs on server02. .*Repair server01"
+wait_for 20 owner_is server02 || fail "it does not fail over"
+follows "a standby that is not healthy" 1 "WARNING - files runs on server02. .*Repair server01"
 ask check files --format prtg >"$work/prtg.json"
 verdict "PRTG's channels and their lookups" "$(
     jq -e '.prtg | (.text | length > 0) and (.result | length > 5) and

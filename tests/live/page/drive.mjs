@@ -253,7 +253,7 @@ await so("who is overtaken is told so, and what the order would do now", async (
     await page.keyboard.press("Escape");
     await shows(page, ".verdict", "Runs on server01");
 });
-await so("a holder that can't be seen may serve: it is not called down", async () => {
+await so("an owner that can't be seen may serve: it is not called down", async () => {
     writeFileSync(nodes + "/server01.dark", "");
     rmSync(nodes + "/server01.ok");
     await shows(page, ".verdict.act", "May be DOWN");

@@ -22,7 +22,7 @@ sed -i "s,<group name=\"files\">,&<readiness enabled=\"no\"/>," "$work/baton.xml
 sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\"/>\n  &,; s,</policy>,<set name=\"gate\" value=\"$work/nodes/gate\"/><set name=\"dark\" value=\"true\"/>&," \
     "$work/baton.xml"
 start_daemon batond.log
-wait_for 20 holder_is server01 || fail "server01 is not adopted"
+wait_for 20 owner_is server01 || fail "server01 is not adopted"
 BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
     timeout -k 5 280 node "$here/../page/drive.mjs" "https://127.0.0.1:$port/" "$work/nodes" \
     "$build/tools/baton/baton" "$chromium" &

@@ -93,7 +93,7 @@ cat >"$work/day.lua" <<'END'
 local day = {}
 for hour = 1, 23 do
     table.insert(day, at(hour * 3600, crash_service "server01", cut("client", "gateway")))
-    table.insert(day, at(hour * 3600 + 300, recover_service "server01", mend("client", "gateway")))
+    table.insert(day, at(hour * 3600 + 300, recover_service "server01", restore_link("client", "gateway")))
 end
 return scenario "a day on which something happens every hour" { day, ends(86400) }
 END

@@ -151,7 +151,7 @@ servers+=($!)
 wait_for 10 [ -S guardian.sock ] || fail "the guardian does not start"
 start_daemon batond.log
 wait_for 40 ask failover files >/dev/null 2>&1 # server02 has no Baton, so the first start needs an operator
-wait_for 40 holder_is server01 || fail "server01 does not get the baton"
+wait_for 40 owner_is server01 || fail "server01 does not get the baton"
 
 ok "check warns" says 1 "WARNING.*this peer ends in (9|10) days.*node.pem" check
 ok "the metric has the date" says 0 \

@@ -36,7 +36,7 @@ groups() {
         mkdir -p "$work/nodes/$i"
         touch "$work/nodes/$i"/server0{1,2}.ok "$work/nodes/$i/server01.up"
         cat <<XML
-<group name="files$i"><marks keep="no"/><readiness enabled="no"/>
+<group name="files$i"><fencing-tokens keep="no"/><readiness enabled="no"/>
   <policy file="$here/files.lua"><set name="directory" value="$work/nodes/$i"/><set name="every" value="0.5"/></policy>
   <node name="server01" address="127.0.0.1" priority="1"><ssh/></node>
   <node name="server02" address="127.0.0.2" priority="2"><ssh/></node>

@@ -36,7 +36,7 @@ END
     check "so does a failover from a dead server" is_on server01
     lab_boot server02
     check "... which comes back as a standby" wait_for 60 lab_all_well server01
-    lab_stop_batond && rm -r "$LAB_DIR/controller/state" && lab_each lab_on rm -r /var/lib/baton-marks
+    lab_stop_batond && rm -r "$LAB_DIR/controller/state" && lab_each lab_on rm -r /var/lib/baton-fencing-tokens
 }
 
 try awsvip "<ocf name=\"cloud\" agent=\"awsvip\"><set name=\"secondary_private_ip\" value=\"$LAB_FLOATING\"/>

@@ -44,7 +44,7 @@ agent() { # NAME AGENT ATTRIBUTES NAME=VALUE…
     echo '</ocf>'
 }
 # In a guest, one monitor of each of these agents takes 10 s in all.
-lab_configure_elements look_deadline=30 every=3 timeout=2.8 failback=false fence=hook <<END
+lab_configure_elements status_deadline=30 every=3 timeout=2.8 failback=false fence=hook <<END
 <resources>
 $(agent volumes LVM-activate '' vgname=shop vg_access_mode=system_id)
 $(agent data Filesystem '' device=/dev/shop/www directory=$LAB_SHARE fstype=xfs)

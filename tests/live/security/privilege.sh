@@ -57,11 +57,11 @@ fresh() {
 # Start it with a secret in its environment and a file open, pause, and move the service.
 all_tell() {
     start_daemon daemon.log env PLANTED=in-the-environment BATON_LEAK=x bash -c 'exec 77</etc/passwd; exec "$@"' sh
-    wait_for 30 holder_is server01 || fail "server01 is not adopted"
+    wait_for 30 owner_is server01 || fail "server01 is not adopted"
     cat "/proc/$daemon/status" >"$work/daemon.status"
     ask pause files --reason test >/dev/null && wait_for 60 is_there hook.told || fail "no hook has told"
     ask resume files --reason test >/dev/null && ask failover files --wait >/dev/null || fail "no planned move"
-    wait_for 20 holder_is server02 || fail "the service has not moved"
+    wait_for 20 owner_is server02 || fail "the service has not moved"
     is_there policy.told || fail "no program of the policy has told"
 }
 

@@ -142,7 +142,7 @@ configure '' '    <node name="server01" address="127.0.0.2" priority="1"><ssh/><
       <winrm user="baton" password="windows" auth="basic" port="'"$port"'" ca="'"$work"'/cert.pem" host="127.0.0.1"/></node>
 '
 start_daemon batond.log
-wait_for 60 holder_is server01 || fail "server01 is not adopted"
+wait_for 60 owner_is server01 || fail "server01 is not adopted"
 token alice operator header
 sed 's/$/x/' "$work/secrets/header" >"$work/secrets/wrong"
 ask failover files --wait --reason test >/dev/null || fail "no planned move"

@@ -7,8 +7,8 @@ lab_enter systemd "$@"
 lab_up smartermail
 lab_each speed_up_logins
 config=$LAB_DIR/controller/baton.xml
-LAB_GROUP_XML='<readiness every="8s"/><marks directory="/var/lib/marks"/>'
-configure() { lab_configure restarts=0 every=1 timeout=5 settle=1 failback=false look_deadline=6 "$@"; }
+LAB_GROUP_XML='<readiness every="8s"/><fencing-tokens directory="/var/lib/marks"/>'
+configure() { lab_configure restarts=0 every=1 timeout=5 settle=1 failback=false status_deadline=6 "$@"; }
 restart_with() { smartermail_drop_in server01 "Environment=$*" && lab_on server01 systemctl restart smartermail; }
 with_config() { lab_baton "$1" $LAB_GROUP --config "$config" "${@:2}"; }
 hashes() {
@@ -45,7 +45,7 @@ END
 done
 hashes >"$LAB_DIR/before"
 look
-for name in reached clock announced marks share autostart interface failover-config ports; do
+for name in reached clock announced fencing-tokens share autostart interface failover-config ports; do
     check "$name on server01" is ok $name server01
     check "$name on server02" is ok $name server02
 done
@@ -61,7 +61,7 @@ check "no byte was changed" diff "$LAB_DIR/before" <(hashes)
 
 lab_on server02 mount --mkdir --bind -o ro /var/lib/marks /var/lib/marks
 look
-check "a server that can't remember" red marks server02 "Read-only"
+check "a server that can't remember" red fencing-tokens server02 "Read-only"
 lab_on server02 umount /var/lib/marks
 
 lab_on server02 sed -i 's/True/False/' "$SERVICE/failoverConfig.xml"
@@ -102,7 +102,7 @@ check "no system files on the share" red paths "" "no system files"
 check "no such interface" red interface server01 "none0 is not there"
 check "it could not bind before its address is there" red nonlocal-bind server01 "ip_nonlocal_bind = 0"
 check "the licence is over" red licence "" "2020-01-01"
-check "without a fence it says what happens" is ok fence "" "hold"
+check "without a fence it says what happens" is ok fence "" "block"
 check "server02 is off" red reached server02 ""
 check "and unknown otherwise" is unknown autostart server02
 with_config preflight >"$LAB_DIR/text"

@@ -13,7 +13,7 @@ guard() {
     require "the pair is guarded" wait_for 180 is_guarded server01
     let_next_part_begin
 }
-somebody_serves() { is 'return lab.serving() ~= ""' true; }
+somebody_serves() { is 'return lab.running() ~= ""' true; }
 has_started_once() { is 'return select(2, table.concat(lab.log):gsub("MailService Running", ""))' 1; }
 has_event() { grep -q "$1" "$work/batond.log"; }
 
@@ -71,7 +71,7 @@ reboot() {
     change 'lab.power_off(lab.server01) lab.power_on(lab.server01)'
     require "the active server reboots" wait_for 200 is 'return lab.server01.faults.down' nil
     ok "a server serves soon afterwards" wait_for 60 somebody_serves
-    ok "and stays active" wait_for 90 is_guarded "$(lua 'return lab.serving()')"
+    ok "and stays active" wait_for 90 is_guarded "$(lua 'return lab.running()')"
     ok "after one start" has_started_once
 }
 

@@ -26,7 +26,7 @@ configure() {
   <lua directory="$work/lua"/><hooks directory="$work/hooks"/><log to="stderr"/><api enabled="no"/>
   $(hosts_secrets)<secret name="wrong" file="$work/share.secret"/>
   <group name="mail">
-    <resources><service name="MailService" port="25" expect="220"/></resources><marks keep="no"/>
+    <resources><service name="MailService" port="25" expect="220"/></resources><fencing-tokens keep="no"/>
     <fence kind="hyper-v" timeout="30">
       <host name="hv01" address="127.0.0.4"><winrm user="baton" password="$1" port="$port"/></host>
       <host name="hv02" address="127.0.0.5"><winrm user="baton" password="windows" port="$port"/></host>

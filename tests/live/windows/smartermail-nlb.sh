@@ -31,7 +31,7 @@ change 'lab.server01.faults = { down = true }'
 ok "the host goes down in the middle: the move is blocked" wait_for 120 status_is '.blocked | tostring | test("unconfirmed")'
 ok "nobody else was started" is 'return lab.server02.nlb.state' Stopped
 change 'lab.server01.faults = {}'
-ok "it comes back, and one serves" wait_for 90 is 'return lab.serving() ~= ""' true
+ok "it comes back, and one serves" wait_for 90 is 'return lab.running() ~= ""' true
 
 ok "batond ends" stop_batond
 ok "no shell is left" no_shell_is_left

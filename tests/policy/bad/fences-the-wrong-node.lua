@@ -1,5 +1,5 @@
 --- Bad: it fences the wrong node. The sockets of the power strip are numbered from 0, the nodes
---- from 1: who can't be confirmed out stays on, and the server that should take over goes off.
+--- from 1: who can't be confirmed stopped stays on, and the server that should take over goes off.
 
 local address = require "address"
 local guards  = require "guards"

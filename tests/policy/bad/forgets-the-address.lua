@@ -16,11 +16,11 @@ return policy {
     defaults = false,
     resources = { mail, ip },
     probes = {
-        smtp = probe.smtp { port = 25, every = 2, timeout = 1, on = "holder" },
+        smtp = probe.smtp { port = 25, every = 2, timeout = 1, on = "active" },
         ssh  = probe.ssh { every = 2, timeout = 1 },
     },
     health = function(node)
-        return node.ssh.ok and (node.smtp.ok or not node.holds)
+        return node.ssh.ok and (node.smtp.ok or not node.owns_group)
     end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },

@@ -8,7 +8,7 @@ local resource = require "resource"
 
 local ip = address.floating()[1]
 
-local was_mine = {} -- what the policy believes, instead of node.holds
+local was_mine = {} -- what the policy believes, instead of node.owns_group
 
 local function keep_alive(node)
     local up, why = resource.runs(ip, node)

@@ -1,4 +1,4 @@
---- Bad: it never comes to rest. Its remedy is always due, and 1000 tries in a second are never
+--- Bad: it never comes to rest. Its remediation is always due, and 1000 tries in a second are never
 --- used up.
 
 local guards = require "guards"

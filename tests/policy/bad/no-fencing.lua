@@ -1,5 +1,5 @@
 --- Bad: no fencing, and a status that lies. A server that can't be asked is taken for one that
---- does not serve, so a holder that only the controller can't reach is "confirmed out" while
+--- does not serve, so an active node that only the controller can't reach is "confirmed stopped" while
 --- its clients still use it.
 
 local guards   = require "guards"
@@ -24,7 +24,7 @@ return policy {
         smtp = probe.smtp { port = 25, every = 2, timeout = 1 },
         ssh  = probe.ssh { every = 2, timeout = 1 },
     },
-    look_deadline = 7,
+    status_deadline = 7,
     health = function(node) return node.smtp.ok and node.ssh.ok end,
     transitions = {
         { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(0) },

@@ -1,6 +1,6 @@
---- Bad: it treats unknown as failed. A server that can't be asked is unfit, at once, and a
+--- Bad: it treats unknown as failed. A server that can't be asked is unhealthy, at once, and a
 --- service may move because of the controller's own network. What C makes of it: the old
---- holder can't be confirmed out while it can't be asked, so the group holds and waits.
+--- active node can't be confirmed stopped while it can't be asked, so the group holds and waits.
 
 local address = require "address"
 local guards  = require "guards"

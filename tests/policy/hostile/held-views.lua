@@ -3,8 +3,8 @@
 kept = kept or {}
 kept[#kept + 1] = { group, group.nodes, group.nodes[1], pcall(function() return group.nodes[1].epoch end) }
 for _, old in ipairs(kept) do
-    local ok = pcall(function() old[1].holder = old[3] end)
-        or pcall(function() old[3].serving = true end)
+    local ok = pcall(function() old[1].active_node = old[3] end)
+        or pcall(function() old[3].running = true end)
         or pcall(setmetatable, old[3], {})
         or pcall(function() old[3].name = "x" end)
     if ok then log("alert", "ESCAPED: wrote into a view") end

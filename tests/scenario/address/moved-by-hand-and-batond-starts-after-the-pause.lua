@@ -7,7 +7,7 @@ return scenario "moved by hand in a pause, and batond starts again after it" {
     at(100, resume()),
     at(120, kill_daemon { restart = 3 }),
     expect.never "two nodes serve",
-    expect.not_said("address on server01 is up", { from = 80 }),
-    expect.hold("unconfirmed", { by = 200 }),
+    expect.not_logged("address on server01 is up", { from = 80 }),
+    expect.blocked("unconfirmed", { by = 200 }),
     ends(300),
 }

@@ -4,7 +4,7 @@ return scenario "a second instance can't be stopped" {
     at(59, action_fails("address.delete", { on = "server02" })),
     at(60, bring_up("server02", "address")),
     expect.row(21, { from = 60, by = 180 }),
-    expect.said("hook fence", { from = 60 }),
+    expect.logged("hook fence", { from = 60 }),
     expect.serves("server01", { from = 200 }),
     expect.never "a move",
     ends(300),

@@ -5,6 +5,6 @@ return scenario "a start is slow" {
     at(60, crash_service "server01"),
     expect.serves("server02", { from = 90, to = 240 }),
     expect.moves { exactly = 1 },
-    expect.never "a hold",
+    expect.never "a block",
     ends(240),
 }

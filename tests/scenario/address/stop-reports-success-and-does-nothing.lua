@@ -6,7 +6,7 @@ return scenario "a stop reports success and does nothing" {
     at(60,  failover { to = "server02", reason = "kernel update" }),
     at(200, action_works "address.delete"),
     at(300, failover { to = "server02", reason = "kernel update" }),
-    expect.holder("server01", { from = 20, to = 299 }),
+    expect.owner("server01", { from = 20, to = 299 }),
     expect.serves("server01", { from = 130, to = 299 }),
     expect.active("server02", { by = 320 }),
     expect.moves { exactly = 1 },

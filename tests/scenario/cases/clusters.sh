@@ -27,7 +27,7 @@ sed "s,<address .*,$addresses$(seq -f "<ocf name='r%g' agent='Dummy'/>" 32 | xar
 cat >move.lua <<'END'
 return scenario "the last of 96 resources is started by hand on the standby" {
     at(30, bring_up("server02", "service:r32")),
-    expect.said "server02 runs an unexpected instance",
+    expect.logged "server02 runs an unexpected instance",
     at(45, reload { edit = "commands" }),
     at(60, failover()),
     expect.serves("server02", { by = 90 }),
@@ -40,7 +40,7 @@ cat >resynchronized.lua <<'END'
 return scenario "a copy is current again although the controller can't reach the primary" {
     at(30, cut("server01", "server02")),
     at(60, cut("controller", "server01")),
-    at(70, mend("server01", "server02")),
+    at(70, restore_link("server01", "server02")),
     expect.serves("server02", { by = 200 }),
 }
 END
@@ -49,7 +49,7 @@ check "a resynchronized copy takes over" "$baton" simulate books-fenced.xml resy
 cat >stale.lua <<'END'
 return scenario "only the journal knows of the stale copy" {
     at(30, cut("server01", "server02"), cut("controller", "server02")),
-    at(60, crash "server01", mend("controller", "server02"), kill_daemon { restart = 5 }),
+    at(60, crash "server01", restore_link("controller", "server02"), kill_daemon { restart = 5 }),
     expect.serves("nobody", { from = 61, to = 300 }),
     ends(300),
 }

@@ -23,7 +23,7 @@ END
 simulate <<'END'
 return scenario "a silent server, and only its NLB node could be stopped" {
     at(60, cut("controller", "server01")),
-    expect.said "is not seen stopped, and may still write",
+    expect.logged "is not seen stopped, and may still write",
     expect.never "a move",
     ends(600),
 }

@@ -10,7 +10,7 @@ return scenario "the active node shuts down" {
     at(200, recover "server01"),
     expect.serves("server02", { from = 70, to = 200 }),
     expect.serves("server01", { from = 400 }),
-    expect.said("node stopped", { from = 60, by = 70 }),
+    expect.logged("node stopped", { from = 60, by = 70 }),
     ends(450),
 }
 END

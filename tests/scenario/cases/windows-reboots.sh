@@ -19,7 +19,7 @@ return scenario "the active node shuts down, and there is no fence" {
     set { fence = "none" },
     at(60, shut_down "server01"),
     at(240, recover "server01"),
-    expect.not_said "node stopped",
+    expect.not_logged "node stopped",
     expect.outage { at_most = 210 },
     expect.never "a fence",
     ends(600),

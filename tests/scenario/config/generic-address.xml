@@ -13,7 +13,7 @@
     </resources>
     <share path="/srv/files"/>
     <gateway address="10.9.0.254"/>
-    <witness address="10.9.0.253" port="53"/>
+    <ping-host address="10.9.0.253" port="53"/>
     <policy file="../../../policies/default.lua"/>
     <node name="server01" address="10.9.0.1" priority="1"><ssh user="root"/></node>
     <node name="server02" address="10.9.0.2" priority="2"><ssh user="root"/></node>

@@ -18,7 +18,7 @@
     <resources><unit name="licences.service"/></resources>
     <share path="/srv/mail"/>
     <gateway address="10.9.0.254"/>
-    <witness address="10.9.0.253" port="53"/>
+    <ping-host address="10.9.0.253" port="53"/>
     <policy file="../../../policies/default.lua"/>
     <node name="server01" address="10.9.0.1" priority="1"/>
     <node name="server02" address="10.9.0.2" priority="2"/>

@@ -16,7 +16,7 @@
     <resources><address ip="10.9.0.100/24" interface="eth0"/></resources>
     <share path="/srv/mail"/>
     <gateway address="10.9.0.254"/>
-    <witness address="10.9.0.253" port="53"/>
+    <ping-host address="10.9.0.253" port="53"/>
     <policy file="../../../policies/postfix-floating-ip.lua">
       <set name="standby" value="hot"/>
     </policy>

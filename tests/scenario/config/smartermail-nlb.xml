@@ -13,13 +13,13 @@
     <resources><address ip="10.9.0.100/24"/></resources>
     <share path="\\NAS01\SmarterMail"/>
     <gateway address="10.9.0.254"/>
-    <witness address="10.9.0.253" port="53"/>
+    <ping-host address="10.9.0.253" port="53"/>
     <policy file="../../../policies/smartermail-nlb.lua">
       <set name="every" value="2"/>
       <set name="timeout" value="1"/>
       <set name="share_every" value="10"/>
       <set name="settle" value="10"/>
-      <set name="look_deadline" value="3"/>
+      <set name="status_deadline" value="3"/>
       <set name="deadline" value="10"/>
       <set name="restart_deadline" value="15"/>
       <set name="nlb_deadline" value="6"/>

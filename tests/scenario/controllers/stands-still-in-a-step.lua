@@ -6,8 +6,8 @@ return scenario "a step does not go on after its controller stood still" {
     at(step("restart in place", { on = "server01", after = 0.04 }), hang "controller"),
     at(90, recover "controller"),
     expect.serves("server01", { from = 80, to = 150 }),
-    expect.not_said("server01: start ", { from = 80, to = 92 }),
-    expect.not_said("server01: stop ", { from = 80, to = 92 }),
-    expect.not_said("server01: kill ", { from = 80, to = 92 }),
+    expect.not_logged("server01: start ", { from = 80, to = 92 }),
+    expect.not_logged("server01: stop ", { from = 80, to = 92 }),
+    expect.not_logged("server01: kill ", { from = 80, to = 92 }),
     ends(150),
 }

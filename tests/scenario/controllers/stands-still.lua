@@ -3,9 +3,9 @@ return scenario "a controller that stood still starts nothing" {
     at(30, failover { to = "server02" }),
     at(step("status", { on = "server01" }), hang "controller"),
     at(90, recover "controller"),
-    expect.said("controller2 takes the group", { from = 30, to = 45 }),
+    expect.logged("controller2 takes the group", { from = 30, to = 45 }),
     expect.serves("server02", { from = 45, to = 150 }),
-    expect.not_said("$ ip address add", { from = 45, to = 150 }),
-    expect.said("controller takes the group", { from = 90, to = 100 }),
+    expect.not_logged("$ ip address add", { from = 45, to = 150 }),
+    expect.logged("controller takes the group", { from = 90, to = 100 }),
     ends(150),
 }

@@ -1,4 +1,4 @@
--- The store is put back to before a failover, and names server01 as holder again. The servers keep the
+-- The store is put back to before a failover, and names server01 as active node again. The servers keep the
 -- newer epoch, so nothing is started on the old word; a person says that the store is the right one.
 return scenario "the store is restored from a backup" {
     at(30, failover { to = "server02" }),
@@ -7,8 +7,8 @@ return scenario "the store is restored from a backup" {
     at(120, resume()),
     at(150, crash_service "server02", refuse_start "server02"),
     expect.serves("server02", { from = 31, to = 149 }),
-    expect.hold("epoch", { from = 80, to = 119 }),
-    expect.holder("server02", { from = 125, to = 149 }),
+    expect.blocked("epoch", { from = 80, to = 119 }),
+    expect.owner("server02", { from = 125, to = 149 }),
     expect.serves("server01", { from = 155, to = 200 }),
     ends(200),
 }

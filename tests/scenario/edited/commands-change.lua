@@ -4,6 +4,6 @@ return scenario "other commands wait for the next move" {
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
     at(150, failover { to = "server01" }),
-    expect.said("service:db#1 running", { from = 150, to = 160 }),
+    expect.logged("service:db#1 running", { from = 150, to = 160 }),
     expect.serves("server01", { from = 160 }),
 }

@@ -3,6 +3,6 @@ return scenario "the stop goes by the order of the start" {
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
-    expect.not_said("data on server01 is down", { to = 105 }),
+    expect.not_logged("data on server01 is down", { to = 105 }),
     at(step("stop"), slow_stop("server01", 6, "db")),
 }

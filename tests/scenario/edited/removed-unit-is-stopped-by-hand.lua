@@ -6,7 +6,7 @@ return scenario "a removed unit is not missed, and does not hold back a later ad
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
-    expect.said("cache on server01 is up", { from = 80, to = 99 }),
-    expect.not_said("web on server01 is up", { from = 20, to = 140 }),
-    expect.not_said("restart in place"),
+    expect.logged("cache on server01 is up", { from = 80, to = 99 }),
+    expect.not_logged("web on server01 is up", { from = 20, to = 140 }),
+    expect.not_logged("restart in place"),
 }

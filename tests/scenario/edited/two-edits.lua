@@ -4,5 +4,5 @@ return scenario "the resources are changed, and then renamed" {
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
-    expect.said({ "db on server01 is down", "data on server01 is down" }, { from = 100, to = 110 }),
+    expect.logged({ "db on server01 is down", "data on server01 is down" }, { from = 100, to = 110 }),
 }

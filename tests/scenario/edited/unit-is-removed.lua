@@ -3,6 +3,6 @@ return scenario "a removed unit runs on, and the next move stops it" {
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
-    expect.said({ "db on server01 is down", "data on server01 is down" }, { from = 100, to = 110 }),
-    expect.not_said("data on server02 is up", { from = 20, to = 140 }),
+    expect.logged({ "db on server01 is down", "data on server01 is down" }, { from = 100, to = 110 }),
+    expect.not_logged("data on server02 is up", { from = 20, to = 140 }),
 }

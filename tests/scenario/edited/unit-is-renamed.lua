@@ -3,6 +3,6 @@ return scenario "a renamed unit is not started beside the old one" {
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
-    expect.said({ "db on server01 is down", "data on server01 is down" }, { from = 100, to = 110 }),
-    expect.not_said("db2 on server01 is up", { to = 99 }),
+    expect.logged({ "db on server01 is down", "data on server01 is down" }, { from = 100, to = 110 }),
+    expect.not_logged("db2 on server01 is up", { to = 99 }),
 }

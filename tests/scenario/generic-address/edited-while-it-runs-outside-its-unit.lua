@@ -1,7 +1,7 @@
 return scenario "a changed unit is not started beside a process on its port" {
     at(50, run_outside_unit "server01"),
     at(60, reload { edit = "commands" }),
-    expect.hold("unconfirmed", { from = 59, to = 100 }),
-    expect.not_said "start what was added",
+    expect.blocked("unconfirmed", { from = 59, to = 100 }),
+    expect.not_logged "start what was added",
     ends(100),
 }

@@ -2,6 +2,6 @@
 return scenario "all servers take no mail" {
     at(60, break_service "server01", break_service "server02"),
     expect.never "a move",
-    expect.not_said " is down",
+    expect.not_logged " is down",
     ends(300),
 }

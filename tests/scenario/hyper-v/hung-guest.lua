@@ -2,5 +2,5 @@ return scenario "a guest that hangs is turned off, replaced within 15 s, and sta
     set { failback = false },
     at(60, hang "server01"),
     expect.serves("server02", { by = 75 }),
-    expect.said("server01 is switched on again by Hyper-V", { by = 120 }),
+    expect.logged("server01 is switched on again by Hyper-V", { by = 120 }),
 }

@@ -4,7 +4,7 @@ return scenario "a process survives a stop and a kill" {
     at(50, survive_kill "server01"),
     at(60, failover { to = "server02" }),
     at(900, obey "server01"),
-    expect.not_said("server02 is granted", { to = 900 }),
+    expect.not_logged("server02 is granted", { to = 900 }),
     expect.outage { at_most = 0, from = 1400 },
     expect.never "two nodes serve",
     ends(1500),

@@ -4,7 +4,7 @@ return scenario "the primary's clock drifts" {
     set { failback = false },
     at(10, drift_clock("server01", 1000)),
     expect.active("server01", { from = 20, to = 2400 }),
-    expect.said("clock ok → fail", { from = 1900 }),
+    expect.logged("clock ok → fail", { from = 1900 }),
     expect.never "a move",
     ends(2400),
 }

@@ -6,7 +6,7 @@ return scenario "the service refuses to stop" {
     at(60,  failover { to = "server02", reason = "kernel update" }),
     at(300, obey "server01"),
     at(360, failover { to = "server02", reason = "kernel update" }),
-    expect.holder("server01", { from = 20, to = 359 }),
+    expect.owner("server01", { from = 20, to = 359 }),
     expect.serves("server01", { from = 200, to = 359 }),
     expect.active("server02", { by = 400 }),
     expect.serves "server02",

@@ -5,7 +5,7 @@ return scenario "the service recovers after the share" {
     at(100, hang_service "server01"),
     at(300, restore_share()),
     at(390, recover_service "server01"),
-    expect.not_said "on server01 is down",
+    expect.not_logged "on server01 is down",
     expect.never "a move",
     expect.never "a fence",
     expect.active("server01", { from = 440, to = 500 }),

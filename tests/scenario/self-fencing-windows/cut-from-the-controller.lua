@@ -2,5 +2,5 @@ return scenario "a node that finds its tombstone stops before its lease ends" {
     at(10, slow_stop("server01", 90, "MailService")),
     at(60, cut("controller", "server01")),
     expect.serves("server02", { by = 110 }),
-    expect.not_said "the watcher kills",
+    expect.not_logged "the watcher kills",
 }

@@ -4,5 +4,5 @@ return scenario "a dead controller, a restart and a reload leave the service unt
     at(3800, crash "server01"),
     expect.outage { at_most = 0, from = 20, to = 3799 },
     expect.serves("server02", { by = 3836 }),
-    expect.not_said "the watcher kills",
+    expect.not_logged "the watcher kills",
 }

@@ -3,5 +3,5 @@ return scenario "a frozen server is replaced, and kills its resources when it re
     at(60, hang "server01"),
     at(200, recover "server01"),
     expect.serves("server02", { from = 100, to = 300 }),
-    expect.said "the watcher kills the resources of server01",
+    expect.logged "the watcher kills the resources of server01",
 }

@@ -2,5 +2,5 @@ return scenario "a node with cached writes and a slow clock resets before the ot
     at(10, delay_writes "server01", drift_clock("server01", -45000)),
     at(60, cut("controller", "server01")),
     at(63.6, cut("share", "server01")),
-    expect.said { "the watcher resets server01", "on server02 is up" },
+    expect.logged { "the watcher resets server01", "on server02 is up" },
 }

@@ -3,7 +3,7 @@ return scenario "a dead file server resets nobody, even if batond restarts meanw
     at(600, kill_daemon { restart = 2 }),
     at(3600, restore_share()),
     expect.never "a move",
-    expect.not_said "on server01 is down",
-    expect.not_said "the watcher resets",
+    expect.not_logged "on server01 is down",
+    expect.not_logged "the watcher resets",
     ends(4000),
 }

@@ -1,7 +1,7 @@
 return scenario "an edit that removes the fence disarms" {
     at(60, reload { set = { fence = "none" } }),
     at(70, cut("controller", "server01"), cut("share", "server01")),
-    expect.not_said "on server02 is up",
-    expect.not_said "the watcher resets",
+    expect.not_logged "on server02 is up",
+    expect.not_logged "the watcher resets",
     ends(300),
 }

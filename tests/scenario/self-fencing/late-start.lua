@@ -3,5 +3,5 @@ return scenario "a start that arrives after the orderly stop is refused" {
     at(60, failover { to = "server02" }),
     at(62, cut("controller", "server02")),
     expect.serves("server01", { from = 110, to = 200 }),
-    expect.not_said "the watcher resets",
+    expect.not_logged "the watcher resets",
 }

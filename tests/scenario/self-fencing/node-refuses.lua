@@ -2,7 +2,7 @@ return scenario "a node that refuses the watcher serves, and is not fenced" {
     at(0, action_fails("watcher.arm", { on = "server02" })),
     at(60, failover { to = "server02" }),
     at(100, cut("controller", "server02")),
-    expect.said "NOT armed",
+    expect.logged "NOT armed",
     expect.serves("server02", { from = 62, to = 400 }),
-    expect.hold("unconfirmed", { by = 130 }),
+    expect.blocked("unconfirmed", { by = 130 }),
 }

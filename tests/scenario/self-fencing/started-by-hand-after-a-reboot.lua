@@ -3,6 +3,6 @@ return scenario "a service that was seen without a watcher is not covered by an 
     at(60, crash "server01"),
     at(66, recover "server01", bring_up("server01", "service"), bring_up("server01", "address")),
     at(75, cut("controller", "server01")),
-    expect.not_said "on server02 is up",
+    expect.not_logged "on server02 is up",
     ends(300),
 }

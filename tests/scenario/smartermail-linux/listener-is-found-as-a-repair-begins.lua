@@ -2,6 +2,6 @@
 return scenario "a start waits for a status that has already found something" {
     at(11, crash_service "server01"),
     at(15, run_outside_unit "server02"),
-    expect.hold("unconfirmed", { at = 25 }),
+    expect.blocked("unconfirmed", { at = 25 }),
     ends(25),
 }

@@ -5,7 +5,7 @@ return scenario "the cluster refuses to stop the node" {
     at(50, action_fails("address.delete", { on = "server01" })),
     at(60, failover { to = "server02", reason = "kernel update" }),
     expect.active("server01", { from = 20 }),
-    expect.said "move to server02 cancelled: stop NLB node on server01",
-    expect.not_said "stop MailService",
+    expect.logged "move to server02 cancelled: stop NLB node on server01",
+    expect.not_logged "stop MailService",
     ends(200),
 }

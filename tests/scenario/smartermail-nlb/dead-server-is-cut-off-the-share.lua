@@ -3,11 +3,11 @@
 return scenario "a dead server is cut off the share" {
     set { failback = false, fence = "share server=root@nas01", restarts = 0 },
     at(61.1, hang "server01"),
-    expect.said { "fence: cut off the share on server01: ok", "server02 is granted the baton" },
-    expect.said("server02 is granted the baton", { by = 86.1 }),
+    expect.logged { "fence: cut off the share on server01: ok", "server02 is granted the baton" },
+    expect.logged("server02 is granted the baton", { by = 86.1 }),
     expect.active("server02", { by = 200 }),
     expect.serves "server02",
     at(300, recover "server01"),
-    expect.said "give the share back on server01: ok",
+    expect.logged "give the share back on server01: ok",
     expect.standby("server01", { by = 450 }),
 }

@@ -3,8 +3,8 @@ return scenario "without a fence, a dead server is replaced only after a person 
     set { failback = false },
     at(60, crash "server01"),
     at(600, confirm_stopped("server01", { reason = "switched off" })),
-    expect.hold("unconfirmed", { by = 120 }),
-    expect.not_said("server02 is granted the baton", { by = 599 }),
+    expect.blocked("unconfirmed", { by = 120 }),
+    expect.not_logged("server02 is granted the baton", { by = 599 }),
     expect.serves("server02", { by = 620 }),
     ends(700),
 }

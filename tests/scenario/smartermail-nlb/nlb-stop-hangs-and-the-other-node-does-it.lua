@@ -4,7 +4,7 @@ return scenario "the stop of the NLB node hangs, and the other node does it" {
     set { failback = false, fence = "hook", restarts = 0 },
     at(30, action_slow("address.delete", 3600, { on = "server01" })),
     at(60, crash_service("server01", "MailService")),
-    expect.said {
+    expect.logged {
         "stop NLB node on server01: ",
         "server02: powershell.exe … { Stop-NlbClusterNode",
         "fence: stop its NLB node on server01: ok: its NLB node is stopped, as server02 says",

@@ -4,7 +4,7 @@ return scenario "the application pool refuses to start on the standby" {
     set { failback = false },
     at(30, refuse_start("server02", "pool-SmarterMail")),
     at(60, failover { to = "server02", reason = "kernel update" }),
-    expect.said {
+    expect.logged {
         "start NLB node on server02: ok",
         "start MailService on server02: ok",
         "start pool SmarterMail on server02: fail",

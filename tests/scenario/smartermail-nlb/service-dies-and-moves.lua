@@ -3,7 +3,7 @@
 return scenario "the service dies, and moves in the document's order" {
     set { failback = false, restarts = 1 },
     at(60, refuse_start("server01", "MailService"), crash_service("server01", "MailService")),
-    expect.said {
+    expect.logged {
         "restart in place on server01 begins",
         "server01: powershell.exe … { if (@('Running', 'Start Pending')",
         "server02 Standby → FailingOver",
@@ -11,7 +11,7 @@ return scenario "the service dies, and moves in the document's order" {
         "stop pool SmarterMail on server01: ok",
         "stop MailService on server01: ok",
     },
-    expect.said {
+    expect.logged {
         "stop MailService on server01: ok",
         "server02: powershell.exe … { Start-NlbClusterNode",
         "server02: powershell.exe … { if (@('Running', 'Start Pending')",

@@ -2,7 +2,7 @@
 return scenario "the service first, then the address" {
     set { failback = false, order = "service-first" },
     at(60, failover { to = "server02", reason = "try it" }),
-    expect.said {
+    expect.logged {
         "stop NLB node on server01: ok",
         "stop pool SmarterMail on server01: ok",
         "stop MailService on server01: ok",

@@ -3,7 +3,7 @@ return scenario "the service stays in StopPending" {
     set { failback = false },
     at(30, slow_stop("server01", 3600, "MailService")),
     at(60, failover { to = "server02", reason = "kernel update" }),
-    expect.said { "taskkill.exe", "start MailService on server02: ok" },
+    expect.logged { "taskkill.exe", "start MailService on server02: ok" },
     expect.active("server02", { by = 100 }),
     expect.never "a fence",
     ends(200),

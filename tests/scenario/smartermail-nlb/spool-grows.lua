@@ -3,7 +3,7 @@
 return scenario "the spool grows" {
     set { failback = false },
     at(120, bring_down("server01", "spool")),
-    expect.said("the spool grows on server01", { from = 120, to = 200 }),
+    expect.logged("the spool grows on server01", { from = 120, to = 200 }),
     expect.active("server01", { from = 30, to = 600 }),
     expect.never "a move",
     expect.never "a command",

@@ -7,8 +7,8 @@ return scenario "an unreachable node blocks a failover" {
     at(100, lose_share "server01"),
     at(300, confirm_stopped("server03", { reason = "it is off" })),
     expect.row(44, { from = 100, by = 200 }),
-    expect.hold("unconfirmed", { from = 150, to = 299 }),
-    expect.holder("server01", { from = 20, to = 299 }),
+    expect.blocked("unconfirmed", { from = 150, to = 299 }),
+    expect.owner("server01", { from = 20, to = 299 }),
     expect.serves("server02", { from = 320 }),
     ends(400),
 }

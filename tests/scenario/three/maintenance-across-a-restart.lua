@@ -1,5 +1,5 @@
 -- The daemon is killed while it moves the service away for a maintenance. The next one knows of it.
-return scenario "maintenance of the holder across a restart" {
+return scenario "maintenance of the active node across a restart" {
     at(60, maintenance "server01"),
     at(step("grant", { on = "server02" }), kill_daemon { restart = 5, records = "kept" }),
     at(200, crash_service "server02", refuse_start "server02"),

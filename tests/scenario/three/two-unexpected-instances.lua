@@ -4,7 +4,7 @@ return scenario "both standbys start the service, and the first one stops slowly
     at(50, slow_stop("server02", 45)),
     at(60, bring_up("server02", "service:postfix")),
     at(68, bring_up("server03", "address")),
-    expect.said("server03: confirmed stopped", { from = 68, by = 75 }),
+    expect.logged("server03: confirmed stopped", { from = 68, by = 75 }),
     expect.serves("server01", { from = 180 }),
     expect.never "a move",
     ends(240),

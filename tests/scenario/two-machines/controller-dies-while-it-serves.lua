@@ -4,9 +4,9 @@ return scenario "nothing fails over when the controller's own machine dies while
     at(100, fence_drill()),
     at(120, crash "server02"),
     at(300, recover "server02"),
-    expect.said "server02 is the controller's own machine",
+    expect.logged "server02 is the controller's own machine",
     expect.serves("nobody", { from = 121, to = 300 }),
-    expect.not_said "the watcher resets",
+    expect.not_logged "the watcher resets",
     expect.serves("server02", { by = 400 }),
     ends(400),
 }

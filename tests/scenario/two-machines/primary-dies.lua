@@ -6,6 +6,6 @@ return scenario "the standby with the controller takes over, and gives the servi
     expect.serves("server02", { from = 95, to = 250 }),
     expect.serves("server01", { from = 400, to = 499 }),
     expect.serves("server02", { from = 535, to = 600 }),
-    expect.never "a hold",
+    expect.never "a block",
     ends(600),
 }

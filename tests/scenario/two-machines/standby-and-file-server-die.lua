@@ -1,7 +1,7 @@
 return scenario "without the controller, an outage of the file server resets the primary" {
     at(60, crash "server02"),
     at(120, cut("server01", "share")),
-    expect.not_said("the watcher resets", { by = 135 }),
-    expect.said("the watcher resets", { by = 141 }),
+    expect.not_logged("the watcher resets", { by = 135 }),
+    expect.logged("the watcher resets", { by = 141 }),
     ends(150),
 }

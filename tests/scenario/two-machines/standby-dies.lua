@@ -4,6 +4,6 @@ return scenario "the standby dies with the controller, and the service is untouc
     expect.serves("server01", { from = 10, to = 3800 }),
     expect.outage { at_most = 0 },
     expect.never "a move",
-    expect.not_said "the watcher resets",
+    expect.not_logged "the watcher resets",
     ends(3800),
 }

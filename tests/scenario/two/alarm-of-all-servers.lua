@@ -3,7 +3,7 @@ return scenario "the monitoring system says that every server is down" {
     set { alerts = "command" },
     at(60, alert.down "server02"),
     at(70, alert.down "server01"),
-    expect.said { "server01 is down: waits" },
+    expect.logged { "server01 is down: waits" },
     expect.never "a move",
     ends(180),
 }

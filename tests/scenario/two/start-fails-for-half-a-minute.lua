@@ -7,7 +7,7 @@ return scenario "no start works for half a minute" {
     at(30, crash "server01"),
     at(60, action_works("address.add"), action_works("service.start"), obey "server01", obey "server02"),
     expect.active("server02", { by = 130 }),
-    expect.hold("none", { from = 0, to = 130 }),
+    expect.blocked("none", { from = 0, to = 130 }),
     expect.never "two nodes serve",
     ends(150),
 }

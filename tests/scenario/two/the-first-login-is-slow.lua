@@ -2,7 +2,7 @@
 return scenario "the first login is slow" {
     set { fence = "hook" },
     at(0, cut("controller", "server01")),
-    at(25, mend("controller", "server01")),
+    at(25, restore_link("controller", "server01")),
     expect.never "a fence",
     expect.outage { at_most = 0 },
     expect.active("server01", { from = 60 }),

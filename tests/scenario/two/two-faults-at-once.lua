@@ -6,7 +6,7 @@ return scenario "two faults at once" {
     at(120, crash_service "server01", refuse_start "server01"),
     at(300, restore_share "server02"),
     expect.degraded("server02", { by = 110 }),
-    expect.holder("server01", { from = 20, to = 299 }),
+    expect.owner("server01", { from = 20, to = 299 }),
     expect.serves("server02", { by = 360 }),
     expect.serves "server02",
     expect.moves { exactly = 1 },

@@ -174,10 +174,10 @@ TEST(a_banner_that_is_no_utf8_breaks_no_answer)
 TEST(a_hold_is_told_with_name_reason_and_age)
 {
     json_t *answer = ask("GET /v1/groups/empty");
-    json_t *hold = json_object_get(json_object_get(answer, "group"), "blocked");
+    json_t *blocked = json_object_get(json_object_get(answer, "group"), "blocked");
 
-    ck_assert_str_eq(text_of(hold, "name"), group_hold_name(GROUP_HOLD_UNCONFIRMED));
-    ck_assert_int_eq(json_integer_value(json_object_get(hold, "for_ms")), 85000);
+    ck_assert_str_eq(text_of(blocked, "name"), group_blocked_name(GROUP_BLOCKED_UNCONFIRMED));
+    ck_assert_int_eq(json_integer_value(json_object_get(blocked, "for_ms")), 85000);
     json_decref(answer);
 }
 

@@ -49,7 +49,7 @@ TEST(everything_that_can_be_said_is_read)
           "<node name='b' address='fd00::2' priority='20'><local/></node>\n"
           "<policy file='p.lua' memory='1M' instructions='5000'>\n"
           "  <set name='every' value='0.2'/><set name='note' value=''/></policy>\n"
-          "<witness address='10.9.0.253' port='53'/><witness address='fd00::53' port='80'/>\n"
+          "<ping-host address='10.9.0.253' port='53'/><ping-host address='fd00::53' port='80'/>\n"
           "<node name='a' address='10.9.0.1' priority='3'>\n"
           "  <ssh user='root' port='2222' identity='id' known-hosts='known' host='a.lan'/></node>\n"
           "<gateway address='10.9.0.254'/><share path='/srv/mail'/>\n"
@@ -67,8 +67,8 @@ TEST(everything_that_can_be_said_is_read)
     ck_assert_str_eq(config->secret[0].file, in("token"));
     ck_assert_str_eq(g->floating, "10.9.0.100/24");
     ck_assert_str_eq(g->interface, "eth0");
-    ck_assert_str_eq(g->witness[0], "10.9.0.253:53");
-    ck_assert_str_eq(g->witness[1], "[fd00::53]:80");
+    ck_assert_str_eq(g->ping_host[0], "10.9.0.253:53");
+    ck_assert_str_eq(g->ping_host[1], "[fd00::53]:80");
     ck_assert_uint_eq(g->memory_max, 1 << 20);
     ck_assert_int_eq(g->instructions_max, 5000);
     ck_assert_int_eq(g->n_params, 2);
@@ -105,7 +105,7 @@ TEST(the_api_may_listen_everywhere)
 #define UNIT     "<resources><unit name='db.service'/></resources>\n"
 #define TOP_SECRET                                                                                 \
     "<baton><secret name='s' file='token'/><group name='mail'>\n"                                  \
-    "<share path='\\\\NAS01\\SmarterMail'/><marks directory='D:\\marks'/>\n" POLICY
+    "<share path='\\\\NAS01\\SmarterMail'/><fencing-tokens directory='D:\\marks'/>\n" POLICY
 
 TEST(a_windows_node_is_reached_by_winrm)
 {
@@ -254,13 +254,13 @@ TEST(a_policy_sees_its_site)
 
     put("token", "x", 1, 0400);
     loads("<baton><secret name='hook' file='token'/><group name='mail'>" POLICY NODES
-          "<witness address='10.9.0.253' port='53'/></group></baton>");
+          "<ping-host address='10.9.0.253' port='53'/></group></baton>");
     config_site(config, &config->group[0], &site);
     ck_assert_str_eq(site.group, "mail");
     ck_assert_int_eq(site.n_nodes, 2);
     ck_assert_str_eq(site.node[0].transport, "ssh");
     ck_assert_str_eq(site.node[1].transport, "local");
-    ck_assert_str_eq(site.witness[0], "10.9.0.253:53");
+    ck_assert_str_eq(site.ping_host[0], "10.9.0.253:53");
     ck_assert_int_eq(site.n_secrets, 1);
     ck_assert_str_eq(site.secret[0], "hook");
 }
@@ -367,13 +367,14 @@ static const struct {
     {GROUP(POLICY NODES
            "<resources><address ip='10.9.0.9/24'/></resources><gateway address='10.9.0.9'/>\n"),
      2, "<gateway> has the floating address 10.9.0.9, which is silent when"},
-    {GROUP(POLICY NODES "<witness address='10.9.0.2' port='25'/>\n"), 5,
-     "<witness> has the address 10.9.0.2 of node \"server02\""},
-    {GROUP(POLICY NODES "<resources><address ip='fd00::9/64'/></resources><witness "
+    {GROUP(POLICY NODES "<ping-host address='10.9.0.2' port='25'/>\n"), 5,
+     "<ping-host> has the address 10.9.0.2 of node \"server02\""},
+    {GROUP(POLICY NODES "<resources><address ip='fd00::9/64'/></resources><ping-host "
                         "address='fd00:0::9' port='25'/>\n"),
-     2, "<witness> has the floating address fd00:0::9"},
-    {GROUP(POLICY NODES "<witness address='10.9.0.7' port='0'/>\n"), 6, "a number from 1 to 65535"},
-    {GROUP(POLICY NODES "<witness address='10.9.0.7' port='65536'/>\n"), 6, "port=\"65536\""},
+     2, "<ping-host> has the floating address fd00:0::9"},
+    {GROUP(POLICY NODES "<ping-host address='10.9.0.7' port='0'/>\n"), 6,
+     "a number from 1 to 65535"},
+    {GROUP(POLICY NODES "<ping-host address='10.9.0.7' port='65536'/>\n"), 6, "port=\"65536\""},
     {GROUP(POLICY NODES "<share path='mail'/>\n"), 6, "must be an absolute path"},
     {GROUP("<policy file='p.lua' memory='12'/>\n" NODES), 3, "memory=\"12\" must be from 256K"},
     {GROUP("<policy file='p.lua' memory='4MB'/>\n" NODES), 3, "memory=\"4MB\" must be a number"},
@@ -909,7 +910,7 @@ TEST(the_schema_agrees_about_the_form)
         GROUP(POLICY),
         TOP("<state keep='7 days'/>"),
         GROUP("<policy file='p.lua' memory='4MB'/>" NODES),
-        GROUP(POLICY NODES "<witness address='10.9.0.7' port='65536'/>"),
+        GROUP(POLICY NODES "<ping-host address='10.9.0.7' port='65536'/>"),
         GROUP(POLICY "<node name='x' address='10.9.0.3' priority='1'>"
                      "<local/><ssh/></node>")};
     size_t len, i;

@@ -102,7 +102,7 @@ static void start_nodes(void)
     static char mail[] = "mail", here[] = "server01", there[] = "server02", address[] = "127.0.0.1";
 
     snprintf(marks, sizeof marks, "%s/marks", folder);
-    group = (struct config_group){.name = mail, .marks = marks, .n_nodes = 1};
+    group = (struct config_group){.name = mail, .token_directory = marks, .n_nodes = 1};
     group.node[0] =
         (struct config_node){.name = here, .address = address, .transport = CONFIG_LOCAL};
     if (sshd_missing() == NULL) {

@@ -18,7 +18,7 @@ const struct option_row option_rows[] = {
     {"status", "watch", FLAG(watch),
      "keep showing changes: redrawn on a terminal ('q' leaves),\n"
      "one line for each event in a pipe"},
-    {"failover", "to", TEXT(to, "NODE"), "the target (default: the best fit node)"},
+    {"failover", "to", TEXT(to, "NODE"), "the target (default: the best healthy node)"},
     {"drill", "at", TEXT(at, "TIME"), "03:00, +2h or 2026-11-24T03:00:00Z; kept over a restart"},
     {"drill", "cancel", FLAG(cancel), "cancel the planned drill"},
     {"drill", "fence", FLAG(test_fence), "test the fence: the active node is RESET, not stopped"},

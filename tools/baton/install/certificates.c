@@ -1,7 +1,7 @@
 /* baton certificates: a CA, and one certificate for each peer and member of etcd.
  *
  * A renewal keeps every key. So only one file changes on a server, a certificate never stands
- * beside a key that does not fit, and old and new certificates accept each other. */
+ * beside a key that does not healthy, and old and new certificates accept each other. */
 #include "baton/cli/baton.h"
 
 #include "base/date.h"

@@ -152,12 +152,12 @@ static void record_actions(struct recorder *recorder, struct policy *policy, int
         run_dry(recorder, policy, node, POLICY_FENCE, i);
         run_dry(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
-    for (int i = 0; i < rules->n_remedies; i++) {
-        if (!policy_table(policy)->rules.remedy[i].restarts) {
-            run_dry(recorder, policy, node, POLICY_REMEDY, i);
+    for (int i = 0; i < rules->n_remediations; i++) {
+        if (!policy_table(policy)->rules.remediation[i].restarts) {
+            run_dry(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output =
                 "1 stopped: dry run"; /* A restart goes on only after a proven stop. */
-            run_dry(recorder, policy, node, POLICY_REMEDY, i);
+            run_dry(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output = "";
         }
     }
@@ -180,7 +180,7 @@ static void record_listeners(struct recorder *recorder, struct policy *policy, i
             text_append(&answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
         }
         task = policy_run(
-            policy, POLICY_SERVING, 0, node, world_now_ms(recorder->context.world) + DRY_RUN_MS,
+            policy, POLICY_STATUS, 0, node, world_now_ms(recorder->context.world) + DRY_RUN_MS,
             on_dry_run_done, &task, &error);
         answer_task(recorder, &task, 0);
     }
@@ -200,8 +200,8 @@ static void record_node(struct recorder *recorder, struct context_group *group, 
         request.u.fencing_token.op = (enum world_fencing_token_op)op;
         allow_request(recorder, &request);
     }
-    run_dry(recorder, policy, node, POLICY_SERVING, 0);
-    run_dry(recorder, policy, node, POLICY_SERVING, 1);
+    run_dry(recorder, policy, node, POLICY_STATUS, 0);
+    run_dry(recorder, policy, node, POLICY_STATUS, 1);
     record_listeners(recorder, policy, node);
     for (policy_checks(policy, &count); count > 0; count--) {
         run_dry(recorder, policy, node, POLICY_CHECK, count - 1);
@@ -247,7 +247,7 @@ static void record_old_resources(struct recorder *recorder, struct context_group
     for (int node = 0; policy != NULL && node < site.n_nodes; node++) {
         policy_bind(policy, group->state);
         policy_bind_start_record(policy, &record);
-        run_dry(recorder, policy, node, POLICY_SERVING, 0);
+        run_dry(recorder, policy, node, POLICY_STATUS, 0);
         run_dry(recorder, policy, node, POLICY_SYNC, 0);
         record.changed = false; /* or a start would wait for the journal */
         for (int i = 0; i < policy_table(policy)->rules.n_resources; i++) {

@@ -37,7 +37,7 @@ void status_print_drill(FILE *out, const json_t *group)
     static const struct {
         const char *name, *words;
     } phases[] = {
-        {"looks", "does the standby answer?"},
+        {"checking", "does the standby answer?"},
         {"there", "it moves to the standby"},
         {"stays", "it runs on the standby, and goes back"},
         {"back", "it moves back"},

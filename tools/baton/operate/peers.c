@@ -131,11 +131,11 @@ void peers_print(FILE *out, const json_t *group)
 
 const char *peers_node(const json_t *node, char *text, size_t size)
 {
-    const char *hold = text_at(node, "blocked");
+    const char *blocked = text_at(node, "blocked");
 
     snprintf(
         text, size, "%s%s%s%s", bool_at(node, "alive") ? "alive" : "silent",
-        hold[0] != '\0' ? ", blocked (" : "", hold, hold[0] != '\0' ? ")" : "");
+        blocked[0] != '\0' ? ", blocked (" : "", blocked, blocked[0] != '\0' ? ")" : "");
     return text;
 }
 

@@ -102,7 +102,8 @@ static void print_with_reasons(FILE *out, struct libscols_table *table, const js
     free(text);
 }
 
-/* Who can't be looked at may still be fit, but can't be confirmed out when something moves. */
+/* Who can't be looked at may still be healthy, but can't be confirmed stopped when something moves.
+ */
 static void print_unseen(FILE *out, const json_t *nodes)
 {
     const json_t *node;
@@ -339,7 +340,7 @@ static void print_shadow(FILE *out, const json_t *group)
 /* What the headline had no room for. */
 static void print_stops(FILE *out, const json_t *group, const struct verdict *verdict)
 {
-    const json_t *hold = json_object_get(group, "blocked");
+    const json_t *blocked = json_object_get(group, "blocked");
     char age[64];
 
     print_shadow(out, group);
@@ -349,10 +350,10 @@ static void print_stops(FILE *out, const json_t *group, const struct verdict *ve
             print_colour("paused"), print_plain(), text_at(group, "paused_why"),
             text_at(group, "name"));
     }
-    if (json_is_object(hold)) {
+    if (json_is_object(blocked)) {
         fprintf(
             out, "  %sBLOCKED%s (%s) for %s\n", print_colour("blocked"), print_plain(),
-            text_at(hold, "name"), date_span(int_at(hold, "for_ms"), age, sizeof age));
+            text_at(blocked, "name"), date_span(int_at(blocked, "for_ms"), age, sizeof age));
     }
     status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
     peers_print(out, group);

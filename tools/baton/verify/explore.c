@@ -143,7 +143,7 @@ static void print_result(
                     "faults", result->failure.faults, "seed", (json_int_t)result->failure.seed,
                     "scenario", out, "replays",
                     result->failure.untried ? json_null() : json_boolean(result->failure.replays),
-                    "story", result->failure.scenario, "summary", result->failure.summary));
+                    "scenario", result->failure.scenario, "summary", result->failure.summary));
         }
         print_json(object);
         json_decref(object);

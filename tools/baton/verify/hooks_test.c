@@ -15,7 +15,7 @@
 #define LINES_MAX      20    /* of each stream of a program */
 
 struct sample { /* what the facts are made of */
-    const char *event, *group, *node, *other, *owner, *hold, *address, *state, *why;
+    const char *event, *group, *node, *other, *owner, *blocked, *address, *state, *why;
     const struct site *site;
     char floating_all[SITE_ADDRESSES_TEXT_MAX];
     char epoch[24];
@@ -71,7 +71,7 @@ static enum baton_err make_sample(struct test *test, struct baton_error *error)
     sample->site = &group->site;
     site_addresses_text(sample->site, sample->floating_all);
     sample->owner = text_at(status, "active_node");
-    sample->hold = text_at(json_object_get(status, "blocked"), "name");
+    sample->blocked = text_at(json_object_get(status, "blocked"), "name");
     if (sample->owner[0] == '\0') {
         sample->owner = group->config->node[0].name;
     }
@@ -121,7 +121,7 @@ static int make_facts(const struct test *test, struct world_pair *fact)
                                                     : is_down ? sample->node
                                                               : ""};
         fact[n++] = (struct world_pair){"NEW_NODE", is_move ? sample->node : ""};
-        fact[n++] = (struct world_pair){"BLOCKED", sample->hold};
+        fact[n++] = (struct world_pair){"BLOCKED", sample->blocked};
         fact[n++] = (struct world_pair){"FROM", moved ? "Standby" : ""};
         fact[n++] = (struct world_pair){"TO", moved ? "FailingOver" : ""};
         fact[n++] =
@@ -234,7 +234,7 @@ static void hooks_test_run(struct test *test)
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = CONTROLLER_HOOK_MS};
 
     if (hooks_role(test->sample.event) == HOOKS_ASKED) {
-        request.timeout_ms = table->rules.look_deadline_ms;
+        request.timeout_ms = table->rules.status_deadline_ms;
     } else if (hooks_role(test->sample.event) == HOOKS_PROVE) {
         request.timeout_ms = POLICY_HOOK_MS;
     }

@@ -106,8 +106,8 @@ static json_t *policy_json(const struct policy *policy)
     }
     json_object_set_new(object, "transitions", array);
     array = json_array();
-    for (i = 0; i < table->rules.n_remedies; i++) {
-        json_array_append_new(array, action_json(&table->rules.remedy[i].action));
+    for (i = 0; i < table->rules.n_remediations; i++) {
+        json_array_append_new(array, action_json(&table->rules.remediation[i].action));
     }
     json_object_set_new(object, "remediation", array);
     array = json_array();

@@ -179,7 +179,7 @@ static bool in_number(struct rewrite *rewrite, uint32_t c)
 
 /* ---- Strings ----------------------------------------------------------------------------- */
 
-static bool hold(struct rewrite *rewrite, const uint8_t *raw, size_t len)
+static bool blocked(struct rewrite *rewrite, const uint8_t *raw, size_t len)
 {
     struct unit *held = &rewrite->json.held;
 
@@ -233,7 +233,7 @@ static bool in_string(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, s
     if (c == '\\') {
         json->state = IN_ESCAPE;
         json->held.len = 0;
-        return hold(rewrite, raw, len);
+        return blocked(rewrite, raw, len);
     }
     if (c < 0x20) {
         return rewrite_fail(rewrite, "a string that does not end on its line");
@@ -263,7 +263,7 @@ bool json_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t l
         return in_string(rewrite, c, raw, len);
     }
     if (state == IN_ESCAPE || state == IN_CODE) {
-        hold(rewrite, raw, len);
+        blocked(rewrite, raw, len);
         return state == IN_ESCAPE ? in_escape(rewrite, c) : in_code(rewrite, c);
     }
     if (state == IN_LITERAL) {

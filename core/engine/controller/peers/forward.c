@@ -134,11 +134,11 @@ static void open_order(struct controller *c, const struct group_event *event)
 static bool store_went_back(const struct group *g)
 {
     for (int i = 0; g->peers != NULL && i < g->n_nodes; i++) {
-        if (g->peers->hold[i] == GROUP_HOLD_EPOCH) {
+        if (g->peers->blocked[i] == GROUP_BLOCKED_EPOCH) {
             return true;
         }
     }
-    return g->hold == GROUP_HOLD_EPOCH;
+    return g->blocked == GROUP_BLOCKED_EPOCH;
 }
 
 /* A resume raises the epoch of a restored store above all that were granted. That ends the hold on
@@ -179,7 +179,7 @@ static void put_forwarded(struct controller *c, const struct group_event *event)
 }
 
 /* Whose Baton makes a move: the owner's; with no owner that of the target, or of
- * the first one that is fit. */
+ * the first one that is healthy. */
 static int mover(const struct controller *c, int target)
 {
     const struct lease_keeper *k = c->keeper;
@@ -190,7 +190,7 @@ static int mover(const struct controller *c, int target)
         return k->snapshot.owner != GROUP_NOBODY ? k->snapshot.owner : target;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].fit == GROUP_YES && (i == k->self || k->snapshot.member[i] != NULL)) {
+        if (g->node[i].healthy == GROUP_YES && (i == k->self || k->snapshot.member[i] != NULL)) {
             return i;
         }
     }

@@ -1,5 +1,5 @@
 /* This node's guardian: armed with each proof while this node may serve, disarmed when it is
- * confirmed out. It runs on where we do not, so it is asked first what it still holds: that is
+ * confirmed stopped. It runs on where we do not, so it is asked first what it still holds: that is
  * all the proof there is before the store has answered.
  *
  * What runs already is left running where the guardian is silent; but nothing is started. */
@@ -126,7 +126,7 @@ static bool is_needed(const struct controller *c)
     return c->group->owner == k->self || c->group->peers->mine || k->snapshot.mine ||
            k->grant.arming || (grant_under_way(c) && !group_is_clear(n)) ||
            (n->belief == GROUP_MAY_RUN && n->met &&
-            (n->serving == GROUP_YES || n->listener[0] == '\0'));
+            (n->running == GROUP_YES || n->listener[0] == '\0'));
 }
 
 bool guardian_control_wanted(const struct controller *c)

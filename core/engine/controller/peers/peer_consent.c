@@ -74,7 +74,7 @@ static void ask_all(struct controller *c)
     request.u.peer.op = WORLD_PEER_ASK;
     request.u.peer.owner = group_node_name(c->group, k->self);
     request.u.peer.epoch = c->group->epoch;
-    request.u.peer.hold_ms = k->times.ttl_ms;
+    request.u.peer.consent_ms = k->times.ttl_ms;
     for (i = 0; i < c->group->n_nodes; i++) {
         if (i != k->self) {
             request.u.peer.node = group_node_name(c->group, i);
@@ -161,16 +161,16 @@ static enum baton_err give_consent(
 
     event.u.consent.owner = group_find_node(c->group, question->owner);
     event.u.consent.epoch = question->epoch;
-    event.u.consent.until_ms = event.now_ms + lease_hold_ms(question->hold_ms);
+    event.u.consent.until_ms = event.now_ms + lease_hold_ms(question->consent_ms);
     if (event.u.consent.owner == GROUP_NOBODY || event.u.consent.owner == c->keeper->self) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not one of the other nodes in this configuration",
             question->owner);
     }
-    if (question->hold_ms <= 0 || question->hold_ms > KEEPER_HOLD_MAX) {
+    if (question->consent_ms <= 0 || question->consent_ms > KEEPER_HOLD_MAX) {
         return baton_fail(
             error, BATON_REFUSED, "consent can't be given for %lld ms",
-            (long long)question->hold_ms);
+            (long long)question->consent_ms);
     }
     err = controller_feed(c, &event, error);
     if (err == BATON_OK) {

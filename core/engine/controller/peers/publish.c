@@ -57,17 +57,17 @@ static size_t publish_describe(const struct controller *c, struct group_member *
 
     memset(member, 0, size);
     member->state = n->state;
-    member->serving = n->serving;
+    member->running = n->running;
     member->may_run = n->belief == GROUP_MAY_RUN;
     member->belief_scope = member->may_run ? 0 : n->belief_scope;
     member->has_listener = n->listener[0] != '\0';
-    member->fit = n->fit;
+    member->healthy = n->healthy;
     copy_text(member->state_why, n->state_why);
-    copy_text(member->fit_why, n->fit_why);
-    copy_text(member->serving_why, n->serving_why);
+    copy_text(member->health_why, n->health_why);
+    copy_text(member->status_why, n->status_why);
     member->rests = (n->start_fails > 0 && world_now_ms(c->world) < n->start_rest_ms) ||
                     g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
-    member->hold = (int)g->hold;
+    member->blocked = (int)g->blocked;
     member->policy = policy_digest(c->policy);
     if (n->maintenance[0] != '\0') {
         copy_text(member->maintenance, n->maintenance);
@@ -89,12 +89,12 @@ static bool matters(const struct group_member *now, const struct group_member *t
 {
     int i;
 
-    if (now->state != then->state || now->serving != then->serving || now->fit != then->fit ||
-        now->may_run != then->may_run || now->has_listener != then->has_listener ||
-        now->belief_scope != then->belief_scope || now->rests != then->rests ||
-        now->hold != then->hold || now->policy != then->policy ||
+    if (now->state != then->state || now->running != then->running ||
+        now->healthy != then->healthy || now->may_run != then->may_run ||
+        now->has_listener != then->has_listener || now->belief_scope != then->belief_scope ||
+        now->rests != then->rests || now->blocked != then->blocked || now->policy != then->policy ||
         now->maintenance_until_ms != then->maintenance_until_ms ||
-        (now->serving_why[0] == '\0') != (then->serving_why[0] == '\0') || /* its first look */
+        (now->status_why[0] == '\0') != (then->status_why[0] == '\0') || /* its first look */
         now->request.id != then->request.id || now->n_probes != then->n_probes ||
         memcmp(now->resource, then->resource, sizeof now->resource) != 0) {
         return true;
@@ -176,8 +176,8 @@ static bool has_new_reason(const struct group_member *now, const struct group_me
         }
     }
     return is_reworded(now->resource_detail, then->resource_detail) ||
-           (now->fit != GROUP_YES && is_reworded(now->fit_why, then->fit_why)) ||
-           (now->serving != GROUP_YES && is_reworded(now->serving_why, then->serving_why));
+           (now->healthy != GROUP_YES && is_reworded(now->health_why, then->health_why)) ||
+           (now->running != GROUP_YES && is_reworded(now->status_why, then->status_why));
 }
 
 static bool has_changed(const struct group_member *now, const struct group_member *then)

@@ -89,23 +89,23 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
 /* A group in shadow follows who is seen serving: their own Batons see it. */
 static void tell_shadow(struct controller *c, int node, const struct group_member *member)
 {
-    struct group_event event = controller_event(c, GROUP_EV_LOOKED);
+    struct group_event event = controller_event(c, GROUP_EV_STATUS);
     struct group_status status = {.boot = ""};
 
-    if (member != NULL && member->serving != GROUP_UNSURE) {
+    if (member != NULL && member->running != GROUP_UNSURE) {
         for (int i = 0; i < c->group->rules.n_resources; i++) {
             status.resource[i].state = member->resource[i];
         }
-        event.u.looked.status = &status;
+        event.u.status.status = &status;
     }
-    event.u.looked.node = node;
-    event.u.looked.began_ms = event.now_ms;
-    event.u.looked.detail = member != NULL ? member->serving_why : "its Baton is silent";
+    event.u.status.node = node;
+    event.u.status.began_ms = event.now_ms;
+    event.u.status.detail = member != NULL ? member->status_why : "its Baton is silent";
     controller_take(c, &event, NULL);
     event = controller_event(c, GROUP_EV_VERDICT);
     event.u.verdict.node = node;
-    event.u.verdict.fit = member != NULL ? member->fit : GROUP_UNSURE;
-    event.u.verdict.why = member != NULL ? member->fit_why : "its Baton is silent";
+    event.u.verdict.healthy = member != NULL ? member->healthy : GROUP_UNSURE;
+    event.u.verdict.why = member != NULL ? member->health_why : "its Baton is silent";
     controller_take(c, &event, NULL);
 }
 
@@ -142,7 +142,7 @@ static void repeat_failed_probes(struct controller *c, int node)
         struct schedule_slot *slot = &c->slot[i];
         int probe = slot->probe;
 
-        if (slot->node == c->keeper->self && probe != CONTROLLER_LOOK &&
+        if (slot->node == c->keeper->self && probe != CONTROLLER_STATUS_CHECK &&
             !g->rules.probe[probe].external && !group_probe_rests(g, slot->node, probe) &&
             g->node[slot->node].health[probe].status == GROUP_OK &&
             g->node[node].health[probe].status == GROUP_FAIL &&
@@ -198,7 +198,7 @@ void snapshot_pause(struct controller *c)
     if (!w->received || w->paused == c->group->paused) {
         return;
     }
-    if (!w->paused && c->group->hold == GROUP_HOLD_EPOCH) {
+    if (!w->paused && c->group->blocked == GROUP_BLOCKED_EPOCH) {
         return; /* an old copy of the store knows of no pause: nobody has ended it */
     }
     event.u.operator.node = GROUP_NOBODY;

@@ -27,8 +27,8 @@ enum decision_fact {
     DECISION_UNSURE = 1 << 1,
     DECISION_PAUSED = 1 << 2,
     DECISION_SERVES = 1 << 3,
-    DECISION_PART = 1 << 4,
-    DECISION_OUT = 1 << 5,
+    DECISION_PARTIAL = 1 << 4,
+    DECISION_CLEAR = 1 << 5,
     DECISION_UNSEEN = 1 << 6,
     DECISION_OTHER = 1 << 7,
     DECISION_OTHERS = 1 << 8,
@@ -49,17 +49,17 @@ enum decision_fact {
 };
 #define DECISION_FACTS 22
 
-enum decision_order {
+enum decision_operation {
     DECISION_WAIT = 0,
-    DECISION_TELL,  /* wait, and tell a person what is needed */
-    DECISION_ADOPT, /* it is the owner from now on; nothing is touched */
+    DECISION_NOTIFY, /* wait, and tell a person what is needed */
+    DECISION_ADOPT,  /* it is the owner from now on; nothing is touched */
     DECISION_STOP,
     DECISION_START, /* on another server than the owner: the grant comes first */
     DECISION_REPAIR,
     DECISION_FENCE,
     DECISION_RELEASE, /* give the lease back */
 };
-#define DECISION_ORDERS 8
+#define DECISION_OPERATIONS 8
 
 enum decision_server {
     DECISION_NOBODY = 0,
@@ -75,7 +75,7 @@ enum decision_server {
 struct decision_row {
     int id;               /* stable: history, tests and manual name rows by it */
     unsigned needs, bars; /* facts that must be true, and false */
-    enum decision_order order;
+    enum decision_operation order;
     enum decision_server server;
     const char *why; /* one sentence, for people */
 };
@@ -83,7 +83,7 @@ struct decision_row {
 /* Does the row begin an operation? */
 static inline bool decision_acts(const struct decision_row *row)
 {
-    return row->order != DECISION_WAIT && row->order != DECISION_TELL;
+    return row->order != DECISION_WAIT && row->order != DECISION_NOTIFY;
 }
 
 /* The table itself, in the order of the numbers. */
@@ -98,7 +98,7 @@ const struct decision_row *decision_take(unsigned facts);
 /* "busy", "start", "the owner". Never NULL. */
 const char *decision_fact_name(enum decision_fact fact);
 const char *decision_fact_meaning(enum decision_fact fact);
-const char *decision_order_name(enum decision_order order);
+const char *decision_operation_name(enum decision_operation order);
 const char *decision_server_name(enum decision_server server); /* "": nobody */
 
 /* The table for people, in lines of 80 columns at most. As snprintf: returns the length needed,

@@ -36,7 +36,7 @@ static const struct {
     {10, 0, "Before anything else:"},
     {20, DECISION_BUSY | DECISION_UNSURE, "If no order is under way, and all servers were asked:"},
     {40, DECISION_BUSY | DECISION_UNSURE | DECISION_PAUSED | DECISION_OTHER,
-     "If nothing runs beside the holder either, and the group is not paused:"},
+     "If nothing runs beside the active node either, and the group is not paused:"},
 };
 #define PARTS (sizeof parts / sizeof parts[0])
 
@@ -57,7 +57,7 @@ static void put_row(struct text_buffer *out, const struct decision_row *row, uns
         }
     }
     text_append(
-        out, "%3d  %-6s %-10s  ", row->id, decision_order_name(row->order),
+        out, "%3d  %-6s %-10s  ", row->id, decision_operation_name(row->order),
         decision_server_name(row->server));
     put_folded(out, 24, text);
     text_append(out, "     ");
@@ -84,8 +84,8 @@ size_t decision_print_text(char *buffer, size_t size)
         put_row(&out, &rows[i], parts[part - 1].bars);
     }
     text_append(
-        &out,
-        "\nWhat the facts mean. The holder is the server that was granted the baton last.\n\n");
+        &out, "\n"
+              "What the facts mean. The active node is the node with the latest grant.\n\n");
     for (fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
         text_append(&out, "%-8s", decision_fact_name((enum decision_fact)fact));
         put_folded(&out, 8, decision_fact_meaning((enum decision_fact)fact));

@@ -116,12 +116,12 @@ static enum decision_fact owner_is(const struct situation *now, int owner)
         return DECISION_UNSEEN;
     }
     if (owner == GROUP_NOBODY || now->server[owner].clear) {
-        return DECISION_OUT;
+        return DECISION_CLEAR;
     }
     if (!now->server[owner].seen) {
         return DECISION_UNSEEN;
     }
-    return now->server[owner].serves ? DECISION_SERVES : DECISION_PART;
+    return now->server[owner].serves ? DECISION_SERVES : DECISION_PARTIAL;
 }
 
 static void add_fact(struct situation_facts *facts, enum decision_fact fact, bool is_true)
@@ -204,7 +204,7 @@ static void find_facts(const struct situation *now, struct situation_facts *fact
         now->asks && (facts->set & DECISION_AWAY) != 0 && server[DECISION_NEXT] != now->home);
     add_fact(
         facts, DECISION_REPAIRABLE,
-        now->repair && (facts->set & (DECISION_SERVES | DECISION_PART)) != 0);
+        now->repair && (facts->set & (DECISION_SERVES | DECISION_PARTIAL)) != 0);
     add_fact(facts, DECISION_FENCEABLE, may_fence(now, facts));
     /* An order on a server that is silent, and may be fenced, is not waited for. */
     add_fact(

@@ -16,7 +16,7 @@ struct situation_server {
     bool seen;   /* it answered the last look, or answers a probe */
     bool serves; /* all parts are up there, and clients are answered */
     bool wavers; /* it has begun to answer badly, but too few times in a row to count */
-    bool badly;  /* the policy finds it unfit */
+    bool badly;  /* the policy finds it unhealthy */
     bool clear;
     bool silent;      /* it has answered nothing for so long that it may be fenced */
     bool rests;       /* starts there failed, and the next one is not due yet */

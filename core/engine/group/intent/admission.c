@@ -1,4 +1,4 @@
-/* May it be moved, or a remedy be tried? What stands against it, in words. Changes nothing. */
+/* May it be moved, or a remediation be tried? What stands against it, in words. Changes nothing. */
 #include "engine/group/internal.h"
 
 /* The best node to move to: fit, not holding, in order of preference. A peer that did not agree to
@@ -8,7 +8,7 @@ int admission_best_target(const struct group *g, int except)
     int i, declined = GROUP_NOBODY;
 
     for (i = 0; i < g->n_nodes; i++) {
-        if (i != except && g->node[i].fit == GROUP_YES) {
+        if (i != except && g->node[i].healthy == GROUP_YES) {
             if (i == g->owner || g->owner == GROUP_NOBODY ||
                 g->ownership->admit(g, i, false, NULL) == BATON_OK) {
                 return i;
@@ -25,11 +25,11 @@ enum baton_err admit_state(const struct group *g, bool by_operator, struct baton
     if (g->paused) {
         return baton_fail(error, BATON_REFUSED, "the group is paused: %s", g->paused_why);
     }
-    if (hold_is_fault(g->hold) || g->hold == GROUP_HOLD_TWO_SERVE ||
-        (g->hold == GROUP_HOLD_ASK && !by_operator)) {
+    if (blocked_is_fault(g->blocked) || g->blocked == GROUP_BLOCKED_SPLIT_BRAIN ||
+        (g->blocked == GROUP_BLOCKED_ASK && !by_operator)) {
         return baton_fail(
-            error, BATON_REFUSED, "the group is on hold (%s): %s", group_hold_name(g->hold),
-            g->hold_why);
+            error, BATON_REFUSED, "the group is on hold (%s): %s", group_blocked_name(g->blocked),
+            g->blocked_why);
     }
     if (g->phase == GROUP_SETTLING) {
         return baton_fail(
@@ -52,7 +52,8 @@ enum baton_err group_admit_move(const struct group *g, bool by_operator, struct 
     if (!operation_gives_way(g)) {
         return baton_fail(
             error, BATON_REFUSED, "the operation \"%s\" on %s is under way",
-            decision_order_name(g->operation.row->order), group_node_name(g, g->operation.node));
+            decision_operation_name(g->operation.row->order),
+            group_node_name(g, g->operation.node));
     }
     return BATON_OK;
 }
@@ -79,7 +80,7 @@ enum baton_err admit_intent(
     if (decision_acts(row) && facts.server[DECISION_NEXT] == intent.target) {
         return BATON_OK;
     }
-    node = row->order == DECISION_TELL   ? facts.server[row->server]
+    node = row->order == DECISION_NOTIFY ? facts.server[row->server]
            : target->listener[0] != '\0' ? intent.target
                                          : now.stuck;
     if (node != GROUP_NOBODY) {
@@ -103,7 +104,7 @@ enum baton_err admit_intent(
 
 int64_t group_start_rest_ms(int fails)
 {
-    return hold_backoff_ms(GROUP_START_REST_MS, 2, fails, GROUP_START_REST_MAX_MS);
+    return blocked_backoff_ms(GROUP_START_REST_MS, 2, fails, GROUP_START_REST_MAX_MS);
 }
 
 static enum baton_err may_start(const struct group *g, int node, struct baton_error *error)
@@ -135,7 +136,7 @@ int64_t group_kept_ms(const struct group *group)
     int moves = group_moves(group);
 
     return group->moved_ms +
-           (moves < 3 ? 0 : hold_backoff_ms(GROUP_KEEP_MS, 4, moves - 2, GROUP_DAY_MS));
+           (moves < 3 ? 0 : blocked_backoff_ms(GROUP_KEEP_MS, 4, moves - 2, GROUP_DAY_MS));
 }
 
 /* Damping delays a move away from a node that serves. A node whose own probes or requirements fail
@@ -166,13 +167,13 @@ static enum baton_err may_promote(const struct group *g, int node, struct baton_
     if (g->owner != GROUP_NOBODY && g->node[g->owner].state == FSM_ACTIVE &&
         !group_wanted(g, node, FSM_PROMOTE)) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is Active and fit: there is nothing to fail over from",
+            error, BATON_REFUSED, "%s is Active and healthy: there is nothing to fail over from",
             g->node[g->owner].name);
     }
     if (override_stays(g)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s was chosen by force and serves: it stays until it is fit, something else fails "
+            "%s was chosen by force and serves: it stays until it is healthy, something else fails "
             "there, or an operator moves it",
             g->node[g->owner].name);
     }
@@ -194,18 +195,18 @@ static enum baton_err may_reclaim(const struct group *g, int node, struct baton_
     return alert_may_reclaim(g, node, error);
 }
 
-/* Nobody is fit, and the owner has not served for a while: a server that the policy finds unfit is
- * better than none, if it can be reached and has all that a start needs. An owner whose parts are
- * all up, and whose clients get no answer, is left only for a server that does not have the same
- * trouble. */
+/* Nobody is healthy, and the owner has not served for a while: a server that the policy finds
+ * unhealthy is better than none, if it can be reached and has all that a start needs. An owner
+ * whose parts are all up, and whose clients get no answer, is left only for a server that does not
+ * have the same trouble. */
 static bool is_last_choice(const struct group *g, int node)
 {
     const struct group_node *owner = g->owner == GROUP_NOBODY ? NULL : &g->node[g->owner];
     struct situation now;
     const struct situation_server *there = &now.server[node];
 
-    if (owner == NULL || owner->fit != GROUP_NO ||
-        g->now_ms - owner->fit_since_ms < GROUP_LEAVE_MS ||
+    if (owner == NULL || owner->healthy != GROUP_NO ||
+        g->now_ms - owner->health_since_ms < GROUP_LEAVE_MS ||
         admission_best_target(g, g->owner) != GROUP_NOBODY) {
         return false;
     }
@@ -232,11 +233,11 @@ enum baton_err group_may(
     if (node == group->owner) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group already", n->name);
     }
-    last = n->fit != GROUP_YES && event == FSM_PROMOTE && is_last_choice(group, node);
-    if (n->fit != GROUP_YES && !last) {
+    last = n->healthy != GROUP_YES && event == FSM_PROMOTE && is_last_choice(group, node);
+    if (n->healthy != GROUP_YES && !last) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s", n->name,
-            n->fit == GROUP_NO ? "not fit" : "not known to be fit", n->fit_why);
+            n->healthy == GROUP_NO ? "not healthy" : "not known to be healthy", n->health_why);
     }
     if ((event == FSM_PROMOTE ? may_promote : may_reclaim)(group, node, error) != BATON_OK ||
         admit_leaving(group, node, error) != BATON_OK ||
@@ -256,10 +257,10 @@ enum baton_err group_may(
     return BATON_OK;
 }
 
-enum baton_err group_may_remedy(
-    const struct group *group, int node, int remedy, struct baton_error *error)
+enum baton_err group_may_remediation(
+    const struct group *group, int node, int remediation, struct baton_error *error)
 {
-    const struct group_remedy_rules *rules = &group->rules.remedy[remedy];
+    const struct group_remediation_rules *rules = &group->rules.remediation[remediation];
     const struct group_node *n = &group->node[node];
     enum baton_err err = group_admit_move(group, true, error);
 
@@ -277,16 +278,16 @@ enum baton_err group_may_remedy(
             error, BATON_REFUSED, "%s: %s", n->name,
             n->stranger ? fencing_token_stranger : n->maintenance);
     }
-    if (n->remedy_tries[remedy] >= rules->attempts_max &&
-        group->now_ms - n->remedy_first_ms[remedy] < rules->within_ms) {
+    if (n->remediation_tries[remediation] >= rules->attempts_max &&
+        group->now_ms - n->remediation_first_ms[remediation] < rules->within_ms) {
         return baton_fail(
             error, BATON_REFUSED, "%s was tried %d times on %s within %lld s", rules->action.name,
-            n->remedy_tries[remedy], n->name, (long long)(rules->within_ms / 1000));
+            n->remediation_tries[remediation], n->name, (long long)(rules->within_ms / 1000));
     }
     if (group->operation.row != NULL && (node != group->owner || operation_is_on(group, node))) {
         return baton_fail(error, BATON_REFUSED, "another remediation is under way");
     }
-    if (shadow_reported(group, GROUP_MOVE_REMEDY, node, remedy)) {
+    if (shadow_reported(group, GROUP_MOVE_REMEDIATION, node, remediation)) {
         return baton_fail(
             error, BATON_REFUSED, "in shadow nothing is tried; this was already reported");
     }
@@ -296,7 +297,7 @@ enum baton_err group_may_remedy(
 /* Nothing is stopped that could not be started again, and no start is given up for a restart. */
 enum baton_err admit_repair(const struct group *g, struct baton_error *error)
 {
-    const struct group_remedy_rules *rules = &g->rules.remedy[g->repair.remedy];
+    const struct group_remediation_rules *rules = &g->rules.remediation[g->repair.remediation];
     int node = g->repair.node;
     const struct decision_row *row;
     struct situation_facts facts;

@@ -1,9 +1,9 @@
 /* Alarms of monitoring systems outside. "Down" and "all clear" are words, not commands of an
  * operator who accepts a risk. Where the policy's rules take them for more than a note, they open a
  * request: the policy's guards see it (`node.wanted`), and a move that they propose then is refused
- * or carried out as any other: never while paused or on hold, never to a node that is not fit. The
- * request is gone when it was granted, when the alarm is over, when somebody else has the baton,
- * and after a while.
+ * or carried out as any other: never while paused or on hold, never to a node that is not healthy.
+ * The request is gone when it was granted, when the alarm is over, when somebody else has the
+ * baton, and after a while.
  *
  * Monitoring systems repeat themselves, and are late. So an alarm counts for the node that it was
  * about when it began: once the baton has moved since, it says nothing any more of who has it now.
@@ -251,10 +251,10 @@ static void want(
     alert_drop(g);
     if (g->paused) {
         alert_answer(to, GROUP_ALERT_REFUSED, "the group is paused: %.200s", g->paused_why);
-    } else if (g->hold != GROUP_HOLD_NONE) {
+    } else if (g->blocked != GROUP_BLOCKED_NONE) {
         alert_answer(
-            to, GROUP_ALERT_REFUSED, "the group is on hold (%s): %.180s", group_hold_name(g->hold),
-            g->hold_why);
+            to, GROUP_ALERT_REFUSED, "the group is on hold (%s): %.180s",
+            group_blocked_name(g->blocked), g->blocked_why);
     } else if (g->ownership->decides(g, GROUP_NOBODY, &error) != BATON_OK) {
         alert_answer(to, GROUP_ALERT_NOTHING, "%.150s: send alarms to all Batons", error.text);
     } else {

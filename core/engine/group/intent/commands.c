@@ -14,11 +14,12 @@ enum baton_err commands_propose(
     enum baton_err err = group_may(g, node, ev->u.propose.on, error);
 
     if (err == BATON_OK && promote && facts_asks(g) && node != g->home) {
-        hold_until_yes(g, fx, node);
-        err = baton_fail(error, BATON_REFUSED, "%s", g->hold_why);
+        blocked_until_approved(g, fx, node);
+        err = baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
     }
     if (err != BATON_OK) {
-        if (promote && !g->paused && g->owner != GROUP_NOBODY && g->node[node].fit == GROUP_YES) {
+        if (promote && !g->paused && g->owner != GROUP_NOBODY &&
+            g->node[node].healthy == GROUP_YES) {
             /* The table tells a person, or has it fenced, when it is silent for long enough. */
             g->node[g->owner].abandoned = !facts_seen(g, g->owner);
         }
@@ -35,11 +36,12 @@ enum baton_err commands_propose(
     return BATON_OK;
 }
 
-enum baton_err commands_remedy(
+enum baton_err commands_remediation(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
-    g->repair = (struct group_repair){ev->u.remedy.why, ev->u.remedy.node, ev->u.remedy.remedy};
-    if (group_may_remedy(g, g->repair.node, g->repair.remedy, error) != BATON_OK ||
+    g->repair = (struct group_repair){ev->u.remediation.why, ev->u.remediation.node,
+                                      ev->u.remediation.remediation};
+    if (group_may_remediation(g, g->repair.node, g->repair.remediation, error) != BATON_OK ||
         admit_repair(g, error) != BATON_OK) {
         g->repair.why = NULL;
         return BATON_REFUSED;
@@ -70,24 +72,24 @@ static enum baton_err move_to(
     if (admit_intent(g, (struct group_intent){kind, node, true, fences}, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if ((n->fit != GROUP_YES || n->state != FSM_STANDBY) && !force) {
+    if ((n->healthy != GROUP_YES || n->state != FSM_STANDBY) && !force) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s. --force moves there all the same, with a --reason",
             n->name,
-            n->fit == GROUP_NO       ? "not fit"
-            : n->fit == GROUP_UNSURE ? "not known to be fit"
-                                     : "not seen standing by",
-            n->fit == GROUP_YES ? n->serving_why : n->fit_why);
+            n->healthy == GROUP_NO       ? "not healthy"
+            : n->healthy == GROUP_UNSURE ? "not known to be healthy"
+                                         : "not seen standing by",
+            n->healthy == GROUP_YES ? n->status_why : n->health_why);
     }
-    if (owner != NULL && owner->serving == GROUP_YES && owner->state == FSM_ACTIVE) {
+    if (owner != NULL && owner->running == GROUP_YES && owner->state == FSM_ACTIVE) {
         kind = back && n->state == FSM_STANDBY ? GROUP_MOVE_FAILBACK : GROUP_MOVE_MANUAL;
     }
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].stop_fails = 0;
     }
     intent_set(g, fx, (struct group_intent){kind, node, true, fences}, why);
-    if (g->hold == GROUP_HOLD_ASK) {
-        hold_end(g, fx, why);
+    if (g->blocked == GROUP_BLOCKED_ASK) {
+        blocked_end(g, fx, why);
     }
 
     override_take(g, fx, node);
@@ -98,14 +100,14 @@ static enum baton_err move_to(
 static enum baton_err nobody_fit(const struct group *g, struct baton_error *error)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->owner && g->node[i].fit == GROUP_UNSURE) {
+        if (i != g->owner && g->node[i].healthy == GROUP_UNSURE) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "no node is fit to take over; whether %s is fit is not known yet: %s",
-                g->node[i].name, g->node[i].fit_why);
+                "no node is healthy to take over; whether %s is healthy is not known yet: %s",
+                g->node[i].name, g->node[i].health_why);
         }
     }
-    return baton_fail(error, BATON_REFUSED, "no node is fit to take over");
+    return baton_fail(error, BATON_REFUSED, "no node is healthy to take over");
 }
 
 /* An operator interrupts a start or a repair that has been waited for. */
@@ -147,7 +149,7 @@ static enum baton_err command_move(
     }
     if (back && node == g->owner) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is the preferred fit node and owns the group already",
+            error, BATON_REFUSED, "%s is the preferred healthy node and owns the group already",
             g->node[node].name);
     }
     if (back && g->node[node].priority > g->node[g->owner].priority) {
@@ -179,14 +181,14 @@ static enum baton_err command_resume(
 {
     bool was_paused = g->paused;
 
-    if (!was_paused && g->hold == GROUP_HOLD_NONE && group_moves(g) == 0) {
+    if (!was_paused && g->blocked == GROUP_BLOCKED_NONE && group_moves(g) == 0) {
         return baton_fail(error, BATON_REFUSED, "the group is neither paused nor on hold");
     }
-    if (!was_paused && g->hold == GROUP_HOLD_ASK) {
-        return baton_fail(error, BATON_REFUSED, "%s", g->hold_why);
+    if (!was_paused && g->blocked == GROUP_BLOCKED_ASK) {
+        return baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
     }
-    if (g->hold == GROUP_HOLD_JOURNAL) {
-        return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->hold_why);
+    if (g->blocked == GROUP_BLOCKED_JOURNAL) {
+        return baton_fail(error, BATON_REFUSED, "the journal can't be written: %s", g->blocked_why);
     }
     if (g->ownership->resume(g, fx, error) != BATON_OK) {
         return BATON_REFUSED;
@@ -207,7 +209,7 @@ static enum baton_err command_resume(
         g->n_moves = 0;
         effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES, "earlier moves no longer count");
     }
-    hold_end(g, fx, why);
+    blocked_end(g, fx, why);
     return BATON_OK;
 }
 
@@ -223,15 +225,15 @@ static enum baton_err command_confirm_stopped(
     if (!g->node[node].managed) {
         return baton_fail(
             error, BATON_REFUSED,
-            "with a lease store nobody has to be confirmed out: a server stops the service before "
+            "with a lease store nobody has to be confirmed stopped: a server stops the service "
+            "before "
             "it can lose the baton");
     }
-    if (n->serving == GROUP_YES || (n->serving == GROUP_NO && n->listener[0] != '\0')) {
+    if (n->running == GROUP_YES || (n->running == GROUP_NO && n->listener[0] != '\0')) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is seen serving: it is not out (%s)", n->name,
-            n->serving_why);
+            error, BATON_REFUSED, "%s is seen serving: it is not out (%s)", n->name, n->status_why);
     }
-    if (n->serving == GROUP_UNSURE && facts_seen(g, node)) {
+    if (n->running == GROUP_UNSURE && facts_seen(g, node)) {
         return baton_fail(
             error, BATON_REFUSED,
             "the service still answers on %s: stop it there or switch the server off, and try "
@@ -246,7 +248,7 @@ static enum baton_err command_confirm_stopped(
     }
     belief_update(g, fx, node, EVIDENCE_FENCED);
     n->has_token = n->stranger = false;
-    effects_note(g, fx, node, GROUP_NOTE_OUT, why);
+    effects_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
     effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     if (g->owner == node) {
         g->ownership->release(g, fx, why);
@@ -302,11 +304,11 @@ enum baton_err commands_operator(
             error, BATON_INVALID,
             "this is risky: say with --reason why you accept it (it goes into the history)");
     }
-    if (g->hold == GROUP_HOLD_FROZEN && ev->u.operator.command != GROUP_CMD_RESUME) {
+    if (g->blocked == GROUP_BLOCKED_FROZEN && ev->u.operator.command != GROUP_CMD_RESUME) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the group is frozen (%s): check the servers, then run `baton resume %s`", g->hold_why,
-            g->name);
+            "the group is frozen (%s): check the servers, then run `baton resume %s`",
+            g->blocked_why, g->name);
     }
     switch (ev->u.operator.command) {
     case GROUP_CMD_FAILOVER:

@@ -93,7 +93,7 @@ static void format_obstacle(
 
     if (g->owner != GROUP_NOBODY && facts_stuck(g, g->owner)) {
         text_copy(why, GROUP_TEXT_MAX, g->node[g->owner].stop_error);
-    } else if (row->order == DECISION_TELL) {
+    } else if (row->order == DECISION_NOTIFY) {
         effects_text(
             why, GROUP_TEXT_MAX, "%s is not confirmed stopped: %s", g->node[node].name,
             node_unseen_why(g, node));
@@ -104,9 +104,9 @@ static void format_obstacle(
     } else {
         effects_text(
             why, GROUP_TEXT_MAX, "%s",
-            hold_is_fault(g->hold)   ? g->hold_why
-            : facts_lacks(g, target) ? g->node[target].fit_why
-                                     : row->why);
+            blocked_is_fault(g->blocked) ? g->blocked_why
+            : facts_lacks(g, target)     ? g->node[target].health_why
+                                         : row->why);
     }
 }
 
@@ -124,7 +124,7 @@ void intent_review(
     if (g->owner == target && (!g->node[target].managed || node_is_up(g, target))) {
         intent_end(g, fx, true, row->why);
     } else if (g->owner == target && g->node[target].failing_ms != 0) {
-        intent_end(g, fx, false, g->node[target].serving_why);
+        intent_end(g, fx, false, g->node[target].status_why);
     } else if (
         !decision_acts(row) || facts->server[DECISION_NEXT] != target ||
         (row->order == DECISION_ADOPT && (node != target || g->shadow))) {

@@ -129,7 +129,7 @@ void maintenance_review(struct group *g, struct group_effects *fx, int node)
             why, "the maintenance of %s has not begun: no other server could take over", n->name);
         record_end(g, fx, node, why);
         effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
-    } else if (owner->state == FSM_ACTIVE && owner->serving == GROUP_YES) {
+    } else if (owner->state == FSM_ACTIVE && owner->running == GROUP_YES) {
         maintenance_begin(g, fx, node, n->leaving);
     }
 }

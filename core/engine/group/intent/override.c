@@ -1,5 +1,5 @@
-/* What an operator chose by force, knowing that it is not fit, stays where it was put, or the
- * policy would undo it in the same moment: as long as it serves, until it is fit, and while
+/* What an operator chose by force, knowing that it is not healthy, stays where it was put, or the
+ * policy would undo it in the same moment: as long as it serves, until it is healthy, and while
  * nothing fails there but what had failed already. A restart remembers it by two notes. */
 #include "engine/group/internal.h"
 #include "engine/group/memory.h"
@@ -21,14 +21,15 @@ static uint32_t failed_probes(const struct group *g, int node)
 /* An operator moves it there. */
 void override_take(struct group *g, struct group_effects *fx, int node)
 {
-    if (g->node[node].fit == GROUP_YES) {
+    if (g->node[node].healthy == GROUP_YES) {
         return;
     }
     g->forced = node;
     g->forced_failed = failed_probes(g, node);
     g->forced_unasked = 0;
     effects_note(
-        g, fx, node, GROUP_NOTE_FORCED, "the service stays there, though the server is not fit");
+        g, fx, node, GROUP_NOTE_FORCED,
+        "the service stays there, though the server is not healthy");
 }
 
 /* As it was before a restart. What fails from its first answer on had failed there already. */
@@ -74,7 +75,7 @@ bool override_stays(const struct group *g)
            (failed_probes(g, g->owner) & ~g->forced_failed) == 0;
 }
 
-/* It is over when it is fit, or when another one owns the group. */
+/* It is over when it is healthy, or when another one owns the group. */
 void override_review(struct group *g, struct group_effects *fx)
 {
     int node = g->forced;
@@ -84,12 +85,12 @@ void override_review(struct group *g, struct group_effects *fx)
     }
     learn(g);
     if (g->intent.kind == GROUP_MOVE_NONE && g->phase == GROUP_RUNNING &&
-        (g->owner != node || g->node[node].fit == GROUP_YES)) {
+        (g->owner != node || g->node[node].healthy == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
         effects_note(
             g, fx, node, GROUP_NOTE_FREE,
             g->owner == node
-                ? "it is fit, so the service is no longer forced to stay there"
+                ? "it is healthy, so the service is no longer forced to stay there"
                 : "it does not own the group, so the service is no longer forced to stay there");
     }
 }

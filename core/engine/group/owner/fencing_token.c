@@ -34,7 +34,7 @@ uint64_t group_token(const char *name)
                                                                         : 0;
 }
 
-void group_set_way(struct group *group, int node, const struct site *site)
+void group_set_endpoint(struct group *group, int node, const struct site *site)
 {
     group->node[node].way = site->node[node].way;
     group->node[node].token_directory = site->token_directory[node];
@@ -46,7 +46,8 @@ void fencing_token_recall(struct group *g, const struct group_memory *memory, in
 {
     struct group_node *n = &g->node[node];
 
-    n->stranger = g->fencing_tokens && memory->has_token[node] && memory->token_way[node] != n->way;
+    n->stranger =
+        g->fencing_tokens && memory->has_token[node] && memory->token_endpoint[node] != n->way;
     n->has_token = memory->has_token[node] &&
                    (n->stranger || memory->token_directory[node] == n->token_directory);
 }
@@ -123,8 +124,8 @@ void fencing_token_take(struct group *g, struct group_effects *fx, const struct 
     }
     g->nodes_epoch = epoch > g->nodes_epoch ? epoch : g->nodes_epoch;
     operation_abort(g, fx, "another controller grants too: it is left as it is");
-    hold_begin(
-        g, fx, GROUP_HOLD_EPOCH, node,
+    blocked_begin(
+        g, fx, GROUP_BLOCKED_EPOCH, node,
         "%s was given epoch %lld by another controller, and this one is at %lld: there is a second "
         "one, or this one's state is an old copy. Stop the wrong one. If this one is right, run: "
         "baton resume %s",

@@ -19,7 +19,7 @@ static void follow_nothing(struct group *g, struct group_effects *fx)
 
 static int64_t time_to_answer_ms(const struct group *g)
 {
-    int64_t status_ms = g->rules.look_deadline_ms + GROUP_LATE_MS;
+    int64_t status_ms = g->rules.status_deadline_ms + GROUP_LATE_MS;
 
     return status_ms > g->rules.settle_ms ? status_ms : g->rules.settle_ms;
 }
@@ -30,8 +30,8 @@ static bool are_statuses_fresh(const struct group *g, struct group_effects *fx)
     bool fresh = true;
 
     for (int i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].serving == GROUP_NO &&
-            g->now_ms - g->node[i].evidence_ms > g->rules.look_deadline_ms + GROUP_LATE_MS) {
+        if (g->node[i].running == GROUP_NO &&
+            g->now_ms - g->node[i].evidence_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {
             effects_look(fx, i);
             fresh = false;
         }
@@ -51,8 +51,8 @@ static bool is_journal_settled(const struct group *g, struct group_effects *fx)
         if (g->fencing_tokens && !g->token_asked[i] && age_ms < g->rules.settle_ms) {
             return false;
         }
-        answered = answered && (n->serving != GROUP_UNSURE || age_ms >= time_to_answer_ms(g));
-        judged = judged && (n->serving == GROUP_UNSURE || n->verdict != GROUP_UNSURE ||
+        answered = answered && (n->running != GROUP_UNSURE || age_ms >= time_to_answer_ms(g));
+        judged = judged && (n->running == GROUP_UNSURE || n->verdict != GROUP_UNSURE ||
                             (i == g->owner && !facts_lacks(g, i)));
         serves = serves ||
                  (node_is_up(g, i) && (g->intent.kind == GROUP_MOVE_NONE || g->intent.target == i));
@@ -85,9 +85,9 @@ static void describe_journal(
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        now->unsure = now->unsure || (n->serving != GROUP_UNSURE && fencing_token_pending(g, i)) ||
-                      (g->paused && owned && n->serving == GROUP_YES &&
-                       g->node[g->owner].serving_seen_ms < n->serving_since_ms);
+        now->unsure = now->unsure || (n->running != GROUP_UNSURE && fencing_token_pending(g, i)) ||
+                      (g->paused && owned && n->running == GROUP_YES &&
+                       g->node[g->owner].running_seen_ms < n->status_since_ms);
     }
 }
 
@@ -135,7 +135,7 @@ static bool record_grant(struct group *g, struct group_effects *fx)
     fencing_token_sign(g, record);
     g->grant_seq = record->seq;
     if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
-        hold_count_move(g);
+        blocked_count_move(g);
         if (from != GROUP_NOBODY) {
             g->node[from].given_up = true;
         }
@@ -170,8 +170,8 @@ static void record_release(struct group *g, struct group_effects *fx, const char
     node_change_roles(g, fx, from, why);
 }
 
-/* A resume after GROUP_HOLD_EPOCH says that this controller is the right one. The node that serves
- * is adopted, with an epoch above those of the other controller. */
+/* A resume after GROUP_BLOCKED_EPOCH says that this controller is the right one. The node that
+ * serves is adopted, with an epoch above those of the other controller. */
 static enum baton_err resume_journal(
     struct group *g, struct group_effects *fx, struct baton_error *error)
 {
@@ -182,7 +182,7 @@ static enum baton_err resume_journal(
             error, BATON_REFUSED,
             "the work that was under way when the group was paused has not ended yet");
     }
-    if (g->hold == GROUP_HOLD_EPOCH) {
+    if (g->blocked == GROUP_BLOCKED_EPOCH) {
         FORMAT_TEXT(
             text,
             "an operator says that this controller is the right one; epoch %lld is taken as the "

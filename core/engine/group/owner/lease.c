@@ -31,7 +31,7 @@ struct group_record *peer_note_grant(
     struct group_record *record;
 
     if (g->peers->has_snapshot && g->peers->how == GROUP_MOVE_FAILOVER) {
-        hold_count_move(g);
+        blocked_count_move(g);
     }
     g->epoch = epoch;
     record = effects_record(g, fx, GROUP_REC_GRANT, why);
@@ -58,8 +58,8 @@ static bool cannot_hand_over(const struct group *g)
                  g->now_ms - step->began_ms >= GROUP_LEAVE_MS;
 
     return hangs ||
-           (g->hold == GROUP_HOLD_JOURNAL &&
-            g->now_ms - self_of(g)->fit_since_ms >= GROUP_LEAVE_MS) ||
+           (g->blocked == GROUP_BLOCKED_JOURNAL &&
+            g->now_ms - self_of(g)->health_since_ms >= GROUP_LEAVE_MS) ||
            (g->peers->watchdog && facts_stuck(g, g->peers->self));
 }
 
@@ -71,7 +71,7 @@ static void step_down(struct group *g)
 
     if (g->owner == p->self && p->mine && !p->by_consent && !g->paused &&
         (!self_of(g)->whole ||
-         (self_of(g)->fit == GROUP_NO && facts_own(g, p->self) == GROUP_NO)) &&
+         (self_of(g)->healthy == GROUP_NO && facts_own(g, p->self) == GROUP_NO)) &&
         cannot_hand_over(g) && peer_has_successor(g)) {
         p->given_epoch = p->lapse_epoch = p->epoch;
         p->consent_ms = 0;
@@ -93,7 +93,7 @@ static const char *why_lost(const struct group *g)
         return "it does not serve, and can't hand over";
     }
     if (p->has_snapshot && p->owner != p->self && p->owner != GROUP_NOBODY) {
-        return "the store names another holder";
+        return "the store names another active node";
     }
     if (p->lease_ms == 0) {
         return "the lease in the store is gone";
@@ -137,7 +137,7 @@ static void let_be(struct group *g, struct group_effects *fx)
             n->name, p->refused_why);
         n->instance_reported = true;
     } else if (
-        g->paused && g->owner != GROUP_NOBODY && n->serving == GROUP_YES && !n->instance_reported &&
+        g->paused && g->owner != GROUP_NOBODY && n->running == GROUP_YES && !n->instance_reported &&
         peer_has_no_right(g)) {
         effects_notice(
             fx, GROUP_NOTICE_UNEXPECTED, p->self,
@@ -155,9 +155,9 @@ static void let_be(struct group *g, struct group_effects *fx)
 static void follow_own(struct group *g, struct group_effects *fx)
 {
     const struct group_peers *p = g->peers;
-    bool again = p->epoch <= p->had_epoch, runs = self_of(g)->serving == GROUP_YES;
-    bool barred = g->hold == GROUP_HOLD_EPOCH ||
-                  ((again || !p->passed) && (g->paused || g->hold == GROUP_HOLD_JOURNAL));
+    bool again = p->epoch <= p->had_epoch, runs = self_of(g)->running == GROUP_YES;
+    bool barred = g->blocked == GROUP_BLOCKED_EPOCH ||
+                  ((again || !p->passed) && (g->paused || g->blocked == GROUP_BLOCKED_JOURNAL));
     enum group_move_kind kind = again || !group_is_handover(p->how) ? GROUP_MOVE_START : p->how;
 
     if (g->owner == p->self || !peer_is_named(g) || !operation_gives_way(g) ||
@@ -190,8 +190,8 @@ static void report_peer_instances(struct group *g, struct group_effects *fx)
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
         bool rogue = p->has_snapshot && p->owner != GROUP_NOBODY && i != p->self && i != p->owner &&
-                     n->serving == GROUP_YES && g->node[i].alive &&
-                     g->now_ms - n->serving_since_ms >= REPORT_AFTER_MS &&
+                     n->running == GROUP_YES && g->node[i].alive &&
+                     g->now_ms - n->status_since_ms >= REPORT_AFTER_MS &&
                      g->now_ms - p->owner_since_ms >= REPORT_AFTER_MS;
 
         if (rogue && !n->instance_reported) {
@@ -202,7 +202,7 @@ static void report_peer_instances(struct group *g, struct group_effects *fx)
                 n->name, group_node_name(g, p->owner));
         }
         if (i != p->self) {
-            n->instance_reported = rogue || (n->instance_reported && n->serving == GROUP_YES);
+            n->instance_reported = rogue || (n->instance_reported && n->running == GROUP_YES);
         }
     }
 }
@@ -246,11 +246,11 @@ static void follow_lease(struct group *g, struct group_effects *fx)
     p->lost = p->lost && !group_is_clear(self_of(g));
     let_be(g, fx);
     g->kill_after_ms =
-        peer_has_no_right(g) && self_of(g)->serving != GROUP_NO ? p->kill_after_ms : 0;
+        peer_has_no_right(g) && self_of(g)->running != GROUP_NO ? p->kill_after_ms : 0;
     if (g->kill_after_ms > 0 && g->operation.row != NULL && !operation_is(g, DECISION_STOP)) {
         operation_abort(g, fx, "this node runs the service without the lease");
     }
-    if (g->hold != GROUP_HOLD_FROZEN) {
+    if (g->blocked != GROUP_BLOCKED_FROZEN) {
         follow_own(g, fx);
         report_peer_instances(g, fx);
     }
@@ -284,7 +284,7 @@ static bool is_lease_settled(const struct group *g, struct group_effects *fx)
 {
     (void)fx;
     return g->peers->has_snapshot &&
-           (self_of(g)->serving_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
+           (self_of(g)->running_seen_ms > 0 || g->now_ms - g->born_ms >= g->rules.settle_ms);
 }
 
 static bool grant_by_store(struct group *g, struct group_effects *fx)
@@ -302,7 +302,7 @@ static void release_lease(struct group *g, struct group_effects *fx, const char 
 static enum baton_err resume_lease(
     struct group *g, struct group_effects *fx, struct baton_error *error)
 {
-    if (g->hold == GROUP_HOLD_EPOCH) {
+    if (g->blocked == GROUP_BLOCKED_EPOCH) {
         return baton_fail(error, BATON_REFUSED, "the lease store has to raise its epoch first");
     }
     effects_look(fx, g->peers->self);

@@ -8,7 +8,8 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
 
     if (!p->has_snapshot) {
         return baton_fail(
-            error, BATON_REFUSED, "the lease store has not answered yet: the holder is not known");
+            error, BATON_REFUSED,
+            "the lease store has not answered yet: the active node is not known");
     }
     if (p->owner == GROUP_STRANGER) {
         return baton_fail(
@@ -23,7 +24,7 @@ enum baton_err peer_decides(const struct group *g, int node, struct baton_error 
     if (p->owner == p->self && g->owner != p->self) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the store names %s as holder, but that node has not taken up the baton yet",
+            "the store names %s as active node, but that node has not taken up the baton yet",
             g->node[p->self].name);
     }
     if (p->owner == GROUP_NOBODY && p->difference[0] != '\0') {
@@ -43,8 +44,8 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
     const struct group_peers *p = group->peers;
     const struct group_node *n = &group->node[p->self];
 
-    if (hold_is_fault(group->hold)) {
-        baton_fail(error, BATON_REFUSED, "it is on hold: %s", group->hold_why);
+    if (blocked_is_fault(group->blocked)) {
+        baton_fail(error, BATON_REFUSED, "it is on hold: %s", group->blocked_why);
     } else if (p->difference[0] != '\0') {
         baton_fail(error, BATON_REFUSED, "%s", p->difference);
     } else if (n->maintenance[0] != '\0') {
@@ -62,7 +63,7 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
 {
     const struct group_peers *p = g->peers;
     const char *name = g->node[node].name;
-    enum group_hold hold = (enum group_hold)p->hold[node];
+    enum group_blocked blocked = (enum group_blocked)p->blocked[node];
 
     if (!p->mine || g->now_ms >= p->lease_ms) {
         return baton_fail(
@@ -78,9 +79,10 @@ static enum baton_err may_pass(const struct group *g, int node, struct baton_err
         return baton_fail(
             error, BATON_REFUSED, "the Baton of %s is silent: nobody would start it there", name);
     }
-    if (hold_is_fault(hold)) {
+    if (blocked_is_fault(blocked)) {
         return baton_fail(
-            error, BATON_REFUSED, "the Baton of %s is on hold (%s)", name, group_hold_name(hold));
+            error, BATON_REFUSED, "the Baton of %s is on hold (%s)", name,
+            group_blocked_name(blocked));
     }
     return BATON_OK;
 }
@@ -101,7 +103,7 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
         /* It may have found that it serves and lost the store then; it goes on while its lease
          * stands. Its first look ends, or its lease does. */
         if (i != p->self && g->node[i].alive && !g->was_owned &&
-            g->node[i].serving == GROUP_UNSURE && g->node[i].serving_why[0] == '\0') {
+            g->node[i].running == GROUP_UNSURE && g->node[i].status_why[0] == '\0') {
             return baton_fail(
                 error, BATON_REFUSED, "%s has not reported yet whether it serves", g->node[i].name);
         }

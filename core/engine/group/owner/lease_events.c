@@ -46,21 +46,21 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
     bool mine = ev->u.store.mine && ev->u.store.owner == p->self;
 
     if (epoch < g->epoch) {
-        hold_begin(
-            g, fx, GROUP_HOLD_EPOCH, GROUP_NOBODY,
+        blocked_begin(
+            g, fx, GROUP_BLOCKED_EPOCH, GROUP_NOBODY,
             "the store is at epoch %lld, and was at %lld before: it is an old copy, or another "
             "one. If it is the right one, run: baton resume %s",
             (long long)epoch, (long long)g->epoch, g->name);
     } else if (mine && epoch <= p->gone_epoch) {
         return; /* from before we gave it up, or our lease went */
-    } else if (g->hold == GROUP_HOLD_EPOCH && is_known_grant(g, ev)) {
-        hold_end(g, fx, "the store has the last known grant again");
-    } else if (g->hold == GROUP_HOLD_EPOCH && epoch > g->epoch) {
-        hold_end(g, fx, "the store's epoch is higher than any known before");
+    } else if (g->blocked == GROUP_BLOCKED_EPOCH && is_known_grant(g, ev)) {
+        blocked_end(g, fx, "the store has the last known grant again");
+    } else if (g->blocked == GROUP_BLOCKED_EPOCH && epoch > g->epoch) {
+        blocked_end(g, fx, "the store's epoch is higher than any known before");
         p->free_since_ms = g->now_ms; /* the others' holds end, too: better nodes go first */
-        memset(p->hold, 0, sizeof p->hold);
+        memset(p->blocked, 0, sizeof p->blocked);
     }
-    if (g->hold != GROUP_HOLD_EPOCH && ev->u.store.granted_at != 0) {
+    if (g->blocked != GROUP_BLOCKED_EPOCH && ev->u.store.granted_at != 0) {
         p->known_at = ev->u.store.granted_at;
         p->known_owner = ev->u.store.owner;
     }
@@ -182,8 +182,8 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
 {
     static const struct group_member silent = {
         .state_why = "its Baton is silent",
-        .fit_why = "its Baton is silent",
-        .serving_why = "its Baton is silent"};
+        .health_why = "its Baton is silent",
+        .status_why = "its Baton is silent"};
     const struct group_member *m = ev->u.member.member;
     int node = ev->u.member.node;
     struct group_node *n = &g->node[node];
@@ -198,24 +198,24 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
     }
     g->node[node].alive = m != NULL;
     p->rests[node] = m != NULL && m->rests;
-    p->hold[node] = m != NULL ? m->hold : GROUP_HOLD_NONE;
+    p->blocked[node] = m != NULL ? m->blocked : GROUP_BLOCKED_NONE;
     m = m != NULL ? m : &silent;
     p->reported_wall_ms[node] = m->reported_wall_ms;
     if (n->state != m->state) {
         n->state = m->state;
         n->state_since_ms = g->now_ms;
     }
-    if (n->fit != m->fit) {
-        n->fit = n->verdict = m->fit;
-        n->fit_since_ms = g->now_ms;
+    if (n->healthy != m->healthy) {
+        n->healthy = n->verdict = m->healthy;
+        n->health_since_ms = g->now_ms;
     }
     if (n->belief == GROUP_MAY_RUN && !m->may_run) {
         p->free_since_ms = g->now_ms; /* No node could take the lease before. */
     }
     belief_mirror(g, node, m);
     SET_TEXT(n->state_why, m->state_why);
-    SET_TEXT(n->fit_why, m->fit_why);
-    SET_TEXT(n->verdict_why, m->fit_why);
+    SET_TEXT(n->health_why, m->health_why);
+    SET_TEXT(n->verdict_why, m->health_why);
 }
 
 /* ---- Consent for the owner ---- */
@@ -235,7 +235,7 @@ static enum baton_err give_consent(
     if (!group_is_clear(n)) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
-            n->serving == GROUP_YES ? "serves" : "is not seen stopped");
+            n->running == GROUP_YES ? "serves" : "is not seen stopped");
     }
     if (intent_involves(g, p->self)) {
         return baton_fail(error, BATON_REFUSED, "%s is about to take the baton", n->name);

@@ -15,14 +15,14 @@ bool peer_is_named(const struct group *g)
 static bool runs_here(const struct group *g)
 {
     return self_of(g)->belief == GROUP_MAY_RUN &&
-           (g->peers->lost || self_of(g)->serving_seen_ms > 0);
+           (g->peers->lost || self_of(g)->running_seen_ms > 0);
 }
 
 /* It is being asked for, by one who serves already. That is for a moment only. */
 static bool is_being_taken_up(const struct group *g)
 {
     return operation_is(g, DECISION_ADOPT) &&
-           g->now_ms - g->operation.began_ms <= g->rules.look_deadline_ms;
+           g->now_ms - g->operation.began_ms <= g->rules.status_deadline_ms;
 }
 
 /* The baton is free, and no other node takes it while this one's lease stands, by which they see
@@ -41,13 +41,13 @@ bool peer_goes_on(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    if (!is_free(g) || p->lost || self_of(g)->serving != GROUP_YES ||
-        g->hold == GROUP_HOLD_FROZEN || g->hold == GROUP_HOLD_EPOCH) {
+    if (!is_free(g) || p->lost || self_of(g)->running != GROUP_YES ||
+        g->blocked == GROUP_BLOCKED_FROZEN || g->blocked == GROUP_BLOCKED_EPOCH) {
         return false;
     }
     return p->had_epoch == 0 ||
-           (p->consent_ms == 0 &&
-            (is_being_taken_up(g) || (g->now_ms >= p->retry_ms && g->hold != GROUP_HOLD_JOURNAL)));
+           (p->consent_ms == 0 && (is_being_taken_up(g) || (g->now_ms >= p->retry_ms &&
+                                                            g->blocked != GROUP_BLOCKED_JOURNAL)));
 }
 
 /* The way in: who held it when this Baton stopped, and who serves where there was none before,
@@ -111,11 +111,13 @@ static bool is_candidate(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
 
-    if (!g->node[node].alive || p->rests[node] || hold_is_fault((enum group_hold)p->hold[node])) {
+    if (!g->node[node].alive || p->rests[node] ||
+        blocked_is_fault((enum group_blocked)p->blocked[node])) {
         return false;
     }
-    return g->node[node].fit == GROUP_YES || (g->node[node].fit == GROUP_UNSURE &&
-                                              !g->was_owned); /* not judged yet, at a cold start */
+    return g->node[node].healthy == GROUP_YES ||
+           (g->node[node].healthy == GROUP_UNSURE &&
+            !g->was_owned); /* not judged yet, at a cold start */
 }
 
 /* Would another node take the baton if it were free? */
@@ -137,24 +139,24 @@ int64_t peer_cold_ms(const struct group *g)
 }
 
 /* When this node may take the free baton, as far as the others go: each better one has its time.
- * One that is not fit goes last. */
+ * One that is not healthy goes last. */
 int64_t peer_turn_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
     int64_t at = p->free_since_ms > peer_free_ms(g) ? p->free_since_ms : peer_free_ms(g);
-    bool fit = g->node[p->self].fit == GROUP_YES;
+    bool healthy = g->node[p->self].healthy == GROUP_YES;
 
     if (!g->was_owned) {
         int64_t ready_ms = peer_cold_ms(g);
 
-        ready_ms =
-            g->node[p->self].fit_since_ms > ready_ms ? g->node[p->self].fit_since_ms : ready_ms;
+        ready_ms = g->node[p->self].health_since_ms > ready_ms ? g->node[p->self].health_since_ms
+                                                               : ready_ms;
         at = at > ready_ms ? at : ready_ms;
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        at += i != p->self && (i < p->self || !fit) && is_candidate(g, i) ? p->candidate_ms : 0;
+        at += i != p->self && (i < p->self || !healthy) && is_candidate(g, i) ? p->candidate_ms : 0;
     }
-    return fit ? at : at + GROUP_LEAVE_MS;
+    return healthy ? at : at + GROUP_LEAVE_MS;
 }
 
 /* ---- The facts ---- */
@@ -165,7 +167,7 @@ bool peer_waits_to_begin(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return peer_gave_consent(g) || (self_of(g)->serving_seen_ms == 0 && !p->passed &&
+    return peer_gave_consent(g) || (self_of(g)->running_seen_ms == 0 && !p->passed &&
                                     g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
@@ -180,17 +182,17 @@ static void describe_other(
     struct situation_server *s = &now->server[node];
     bool lacks = s->lacks;
 
-    *s = (struct situation_server){.clear = true, .lacks = true, .badly = n->fit != GROUP_YES};
+    *s = (struct situation_server){.clear = true, .lacks = true, .badly = n->healthy != GROUP_YES};
     if (now->owner == node) {
         s->clear = false;
         s->seen = true;
-        s->serves = !(n->alive && n->serving == GROUP_NO && n->state == FSM_DEGRADED);
+        s->serves = !(n->alive && n->running == GROUP_NO && n->state == FSM_DEGRADED);
     } else if (now->owner == p->self) {
         s->clear = n->belief != GROUP_MAY_RUN || (now->target == p->self && node == p->passed_by);
         s->seen = n->alive && s->clear;
         /* A takeover waits until the peer has stopped its instance, or reports that it can't. */
-        now->unsure = now->unsure ||
-                      (!s->clear && now->target == p->self && p->hold[node] == GROUP_HOLD_NONE);
+        now->unsure = now->unsure || (!s->clear && now->target == p->self &&
+                                      p->blocked[node] == GROUP_BLOCKED_NONE);
         s->lacks =
             lacks ||
             peer_admit(g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
@@ -208,7 +210,7 @@ void peer_describe(const struct group *g, const struct group_intent *intent, str
     struct situation_server *self = &now->server[p->self];
     bool owns = g->owner == p->self, wanted = intent->kind != GROUP_MOVE_NONE;
     bool may_ask = g->now_ms >= p->retry_ms && g->now_ms < p->lease_ms &&
-                   (p->mine || p->owner == GROUP_NOBODY) && g->hold != GROUP_HOLD_JOURNAL;
+                   (p->mine || p->owner == GROUP_NOBODY) && g->blocked != GROUP_BLOCKED_JOURNAL;
 
     now->may_fence = false;
     now->elsewhere =

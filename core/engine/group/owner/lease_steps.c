@@ -131,7 +131,7 @@ static void prepare_ended(struct group *g, int node, bool agreed)
     p->declined_until_ms[node] =
         agreed ? 0
                : g->now_ms +
-                     hold_backoff_ms(GROUP_REFUSED_MS, 2, p->declines[node], GROUP_AGAIN_MAX_MS);
+                     blocked_backoff_ms(GROUP_REFUSED_MS, 2, p->declines[node], GROUP_AGAIN_MAX_MS);
 }
 
 bool peer_end_step(

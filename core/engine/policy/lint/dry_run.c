@@ -102,7 +102,7 @@ void dry_run(struct policy *policy, enum policy_entry entry, int index, struct h
     struct world *world = policy->world;
     struct world_ops ops = *world->ops;
     struct dry_world w = {.world.ops = &ops, .policy = policy, .dry = dry, .silent = dry->silent};
-    int64_t deadline_ms = world_now_ms(world) + policy->table.rules.look_deadline_ms;
+    int64_t deadline_ms = world_now_ms(world) + policy->table.rules.status_deadline_ms;
     struct policy_task *task;
 
     ops.start = dry_start;

@@ -137,7 +137,7 @@ static void note_fit(struct lint *lint, int node, const struct policy_verdict *v
             return;
         }
     }
-    if (policy->fit_ref != LUA_NOREF && verdict->answer == GROUP_UNSURE) {
+    if (policy->health_ref != LUA_NOREF && verdict->answer == GROUP_UNSURE) {
         lint->fit_says_nothing = lint->fit_says_nothing || policy->no_result;
         lint->fit_says_nil = lint->fit_says_nil || lua_isnoneornil(policy->verdict_co, 2);
     }
@@ -147,12 +147,12 @@ static void look_at_fit(struct lint *lint)
 {
     if (lint->fit_says_nothing) {
         lint_report(
-            lint, place_of_function(lint, lint->policy->fit_ref),
+            lint, place_of_function(lint, lint->policy->health_ref),
             "health ends without a return, which counts as \"can't say\": such a node neither "
             "takes over nor is given up; end every path with return true or return false");
     } else if (lint->fit_says_nil && !lint->fit_says_yes) {
         lint_report(
-            lint, place_of_function(lint, lint->policy->fit_ref),
+            lint, place_of_function(lint, lint->policy->health_ref),
             "health returns nil and never true, so no node takes over; if a function that it calls "
             "ends without a return, add one");
     }
@@ -169,18 +169,18 @@ static void lint_judge(struct lint *lint)
     for (node = 0; node < lint->group->n_nodes; node++) {
         struct group_event event = {.kind = GROUP_EV_VERDICT, .now_ms = lint->group->now_ms};
 
-        look_for_condition(lint, HOST_FIT_VERDICT, 0, node);
-        if (policy_fit(lint->policy, node, &verdict, &error) != BATON_OK) {
+        look_for_condition(lint, HOST_HEALTH_VERDICT, 0, node);
+        if (policy_health(lint->policy, node, &verdict, &error) != BATON_OK) {
             verdict_broke(lint, &error);
             continue;
         }
         note_fit(lint, node, &verdict);
         event.u.verdict.node = node;
-        event.u.verdict.fit = verdict.answer;
+        event.u.verdict.healthy = verdict.answer;
         event.u.verdict.why = verdict.why;
         lint_take(lint, &event);
     }
-    lint->read_fit |= lint->policy->fit_ref == LUA_NOREF ? ~(uint32_t)0 : lint->policy->touched;
+    lint->read_fit |= lint->policy->health_ref == LUA_NOREF ? ~(uint32_t)0 : lint->policy->touched;
     lint->read |= lint->read_fit;
 }
 
@@ -199,9 +199,9 @@ static void ask_the_others(struct lint *lint)
                 verdict_broke(lint, &error);
             }
         }
-        for (i = 0; i < table->rules.n_remedies; i++) {
+        for (i = 0; i < table->rules.n_remediations; i++) {
             look_for_condition(lint, HOST_WHEN_VERDICT, i, node);
-            if (policy_remedy_when(lint->policy, i, node, &verdict, &error) != BATON_OK) {
+            if (policy_remediation_when(lint->policy, i, node, &verdict, &error) != BATON_OK) {
                 verdict_broke(lint, &error);
             }
         }
@@ -229,16 +229,16 @@ static void set_stage(struct lint *lint, int owner)
     lint->group = group_new(&setup);
     policy_bind(lint->policy, lint->group);
     for (i = 0; i < site->n_nodes; i++) {
-        struct group_event event = {.kind = GROUP_EV_LOOKED, .now_ms = setup.now_ms};
+        struct group_event event = {.kind = GROUP_EV_STATUS, .now_ms = setup.now_ms};
         struct group_status status = {.boot = ""};
 
         for (int r = 0; r < rules.n_resources; r++) {
             status.resource[r].state = i == owner ? GROUP_RESOURCE_RUNNING : GROUP_RESOURCE_STOPPED;
         }
-        event.u.looked.node = i;
-        event.u.looked.status = &status;
-        event.u.looked.began_ms = setup.now_ms;
-        event.u.looked.detail = "";
+        event.u.status.node = i;
+        event.u.status.status = &status;
+        event.u.status.began_ms = setup.now_ms;
+        event.u.status.detail = "";
         lint_take(lint, &event);
     }
     for (i = 0; i < rules.n_probes; i++) {
@@ -303,7 +303,7 @@ static void play_all(struct lint *lint, int owner)
     clear_stage(lint);
 }
 
-/* The last node owns the group, all is well and the first one has been fit for no time:
+/* The last node owns the group, all is well and the first one has been healthy for no time:
  * what do the guards want? */
 static void look_at_guards(struct lint *lint)
 {
@@ -328,13 +328,15 @@ static void look_at_guards(struct lint *lint)
         if (!back) {
             lint_report(
                 lint, lint_place(lint, place),
-                "this failover is wanted (\"%.100s\") although the holder serves and is fit; wait "
-                "for it to be unfit, such as when = active_unhealthy_for(6)",
+                "this failover is wanted (\"%.100s\") although the active node serves and is "
+                "healthy; wait "
+                "for it to be unhealthy, such as when = active_unhealthy_for(6)",
                 verdict.why);
         } else if (lint->group->node[0].priority < lint->group->node[last].priority) {
             lint_report(
                 lint, lint_place(lint, place),
-                "this failback is wanted (\"%.100s\") as soon as the node is fit again: one that "
+                "this failback is wanted (\"%.100s\") as soon as the node is healthy again: one "
+                "that "
                 "comes and goes takes the service with it; let it wait, such as when = "
                 "preferred_healthy_for(600)",
                 verdict.why);
@@ -364,14 +366,14 @@ static bool takes_silence_for_no(struct lint *lint, int *line)
     struct host_dry dry = {0};
     int commands;
 
-    dry_run(lint->policy, POLICY_SERVING, 0, &dry);
+    dry_run(lint->policy, POLICY_STATUS, 0, &dry);
     commands = dry.commands < LINT_COMMANDS_MAX ? dry.commands : LINT_COMMANDS_MAX;
     for (int i = 1; i <= commands + 1; i++) {
         dry = (struct host_dry){.unanswered_command = i, .silent = i > commands};
         if (dry.silent) {
             cut_off(lint);
         }
-        dry_run(lint->policy, POLICY_SERVING, 0, &dry);
+        dry_run(lint->policy, POLICY_STATUS, 0, &dry);
         if (dry.ended && dry.outcome == GROUP_FAIL) {
             *line = dry.line;
             return true;
@@ -423,9 +425,9 @@ static void run_scripts(struct lint *lint)
     for (int i = 0; i < rules->n_fences; i++) {
         dry_run(policy, POLICY_FENCE, i, &(struct host_dry){0});
     }
-    for (int i = 0; i < rules->n_remedies; i++) {
-        if (!policy->table.rules.remedy[i].restarts) {
-            dry_run(policy, POLICY_REMEDY, i, &(struct host_dry){0});
+    for (int i = 0; i < rules->n_remediations; i++) {
+        if (!policy->table.rules.remediation[i].restarts) {
+            dry_run(policy, POLICY_REMEDIATION, i, &(struct host_dry){0});
         }
     }
     clear_stage(lint);

@@ -40,7 +40,7 @@ static void look_at_probe(struct lint *lint, int i)
     if (rules->fall == 1 && !rules->external && (lint->read_fit >> i & 1) != 0) {
         lint_report(
             lint, place,
-            "probe %s: with fall = 1 a single lost answer makes a node unfit; take 2 or more",
+            "probe %s: with fall = 1 a single lost answer makes a node unhealthy; take 2 or more",
             rules->name);
     }
     /* Among peers the library's guards have no need of some of its probes, such as the uplink. */
@@ -56,18 +56,19 @@ static void look_at_probe(struct lint *lint, int i)
     }
 }
 
-static void look_at_remedy(struct lint *lint, int i)
+static void look_at_remediation(struct lint *lint, int i)
 {
-    const struct group_remedy_rules *rules = &lint->policy->table.rules.remedy[i];
-    struct host_place place = lint_place(lint, lint->policy->remedy_action[i].place);
+    const struct group_remediation_rules *rules = &lint->policy->table.rules.remediation[i];
+    struct host_place place = lint_place(lint, lint->policy->remediation_action[i].place);
     char each[32], within[32];
 
     if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max &&
         !time_units_look_like_ms("deadline", rules->action.deadline_ms)) {
         lint_report(
             lint, place,
-            "remedy %s: %d attempts of up to %s s do not fit into within = %s, so it may be tried "
-            "for ever and the holder is never given up; take a longer within",
+            "remediation %s: %d attempts of up to %s s do not fit into within = %s, so it may be "
+            "tried "
+            "for ever and the active node is never given up; take a longer within",
             rules->action.name, rules->attempts_max, seconds_text(rules->action.deadline_ms, each),
             seconds_text(rules->within_ms, within));
     }
@@ -95,10 +96,11 @@ static void look_at_rules(struct lint *lint)
 {
     const struct group_rules *rules = &lint->policy->table.rules;
 
-    if (rules->look_fall == 1) {
+    if (rules->status_fall == 1) {
         lint_report(
             lint, lint_table_place(lint),
-            "look_fall = 1: a single look that goes wrong makes the holder unfit; take 2 or more");
+            "status_fall = 1: a single look that goes wrong makes the active node unhealthy; take "
+            "2 or more");
     }
 }
 
@@ -119,7 +121,7 @@ void lint_remediation(struct lint *lint)
     const struct group_rules *rules = &lint->policy->table.rules;
     int i;
 
-    for (i = 0; i < rules->n_remedies; i++) {
-        look_at_remedy(lint, i);
+    for (i = 0; i < rules->n_remediations; i++) {
+        look_at_remediation(lint, i);
     }
 }

@@ -13,7 +13,7 @@ static const struct {
     const char *key;
     int least;
 } suspicious[] = {
-    {"timeout", 200},   {"every", 200},     {"retry", 200},   {"look_deadline", 200},
+    {"timeout", 200},   {"every", 200},     {"retry", 200},   {"status_deadline", 200},
     {"sleep", 200},     {"patience", 1000}, {"settle", 1000}, {"active_unhealthy_for", 500},
     {"deadline", 1000}, {"within", 5000},   {"grace", 5000},  {"preferred_healthy_for", 5000},
 };

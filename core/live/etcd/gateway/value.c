@@ -33,7 +33,7 @@ static const char *name_of_resource_state(int value)
 
 static const char *name_of_hold(int value)
 {
-    return group_hold_name((enum group_hold)value);
+    return group_blocked_name((enum group_blocked)value);
 }
 
 static const char *name_of_command(int value)
@@ -82,9 +82,9 @@ static json_t *value_load(const char *text, size_t len, char *why, size_t size)
 static json_t *value_of_baton(const struct kv_baton *baton)
 {
     return json_pack(
-        "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "holder",
-        text_json(baton->owner), "epoch", (json_int_t)baton->epoch, "how",
-        group_move_name(baton->how), "passed", (int)baton->passed, "why", text_json(baton->why));
+        "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "owner", text_json(baton->owner),
+        "epoch", (json_int_t)baton->epoch, "how", group_move_name(baton->how), "passed",
+        (int)baton->passed, "why", text_json(baton->why));
 }
 
 static bool value_to_baton(
@@ -101,7 +101,7 @@ static bool value_to_baton(
         return false;
     }
     if (json_unpack_ex(
-            value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "holder", &owner, "epoch", &epoch, "how",
+            value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "owner", &owner, "epoch", &epoch, "how",
             &how, "passed", &passed, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else if ((kind = value_of_name(name_of_plan, how)) < 0) {
@@ -165,11 +165,11 @@ static json_t *value_of_member(const struct group_member *member)
     snprintf(policy, sizeof policy, "%016" PRIx64, member->policy);
     value = json_pack(
         "{s:i, s:s, s:o, s:s, s:o, s:s, s:o, s:b, s:s, s:s, s:o}", "version", ETCD_VERSION, "state",
-        fsm_state_name(member->state), "state_why", text_json(member->state_why), "serving",
-        group_answer_name(member->serving), "serving_why", text_json(member->serving_why), "fit",
-        group_answer_name(member->fit), "fit_why", text_json(member->fit_why), "rests",
-        (int)member->rests, "hold", group_hold_name((enum group_hold)member->hold), "policy",
-        policy, "probes", probes);
+        fsm_state_name(member->state), "state_why", text_json(member->state_why), "running",
+        group_answer_name(member->running), "status_why", text_json(member->status_why), "healthy",
+        group_answer_name(member->healthy), "health_why", text_json(member->health_why), "rests",
+        (int)member->rests, "blocked", group_blocked_name((enum group_blocked)member->blocked),
+        "policy", policy, "probes", probes);
     json_object_set_new(value, "may_run", json_boolean(member->may_run));
     json_object_set_new(value, "scope", json_integer(member->belief_scope));
     json_object_set_new(value, "listener", json_boolean(member->has_listener));
@@ -284,19 +284,19 @@ static bool to_resources(json_t *value, struct group_member *member, char *why, 
 
 /* The words of a member's value, still in it. */
 struct member_words {
-    const char *state, *state_why, *serving, *serving_why, *fit, *fit_why, *hold, *policy;
+    const char *state, *state_why, *running, *status_why, *healthy, *health_why, *blocked, *policy;
 };
 
 static bool to_member(
     const struct member_words *words, struct group_member *member, char *why, size_t size)
 {
     struct baton_error error;
-    int serving = value_of_name(name_of_answer, words->serving);
-    int fit = value_of_name(name_of_answer, words->fit);
+    int running = value_of_name(name_of_answer, words->running);
+    int healthy = value_of_name(name_of_answer, words->healthy);
 
-    if (serving < 0 || fit < 0) {
+    if (running < 0 || healthy < 0) {
         snprintf(
-            why, size, "\"%.32s\" is not an answer", serving < 0 ? words->serving : words->fit);
+            why, size, "\"%.32s\" is not an answer", running < 0 ? words->running : words->healthy);
         return false;
     }
     if (strcmp(words->state, fsm_state_name(FSM_UNKNOWN)) == 0) {
@@ -305,17 +305,17 @@ static bool to_member(
         snprintf(why, size, "%.150s", error.text);
         return false;
     }
-    member->hold = value_of_name(name_of_hold, words->hold);
-    if (member->hold < 0) {
-        snprintf(why, size, "\"%.32s\" is not a hold", words->hold);
+    member->blocked = value_of_name(name_of_hold, words->blocked);
+    if (member->blocked < 0) {
+        snprintf(why, size, "\"%.32s\" is not a hold", words->blocked);
         return false;
     }
-    member->serving = (enum group_answer)serving;
-    member->fit = (enum group_answer)fit;
+    member->running = (enum group_answer)running;
+    member->healthy = (enum group_answer)healthy;
     member->policy = strtoull(words->policy, NULL, 16);
     COPY(member->state_why, words->state_why);
-    COPY(member->serving_why, words->serving_why);
-    COPY(member->fit_why, words->fit_why);
+    COPY(member->status_why, words->status_why);
+    COPY(member->health_why, words->health_why);
     return true;
 }
 
@@ -364,9 +364,9 @@ static bool value_to_member(
     memset(member, 0, sizeof *member);
     if (json_unpack_ex(
             value, &error, 0, "{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:s, s:s, s:o}", "state",
-            &words.state, "state_why", &words.state_why, "serving", &words.serving, "serving_why",
-            &words.serving_why, "fit", &words.fit, "fit_why", &words.fit_why, "rests", &rests,
-            "hold", &words.hold, "policy", &words.policy, "probes", &probes) != 0) {
+            &words.state, "state_why", &words.state_why, "running", &words.running, "status_why",
+            &words.status_why, "healthy", &words.healthy, "health_why", &words.health_why, "rests",
+            &rests, "blocked", &words.blocked, "policy", &words.policy, "probes", &probes) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else {
         member->may_run = json_is_true(json_object_get(value, "may_run"));

@@ -43,7 +43,7 @@ static xmlNode *find_xml_child(xmlNode *node, const char *ns, const char *name)
     return NULL;
 }
 
-/* Its text without blanks around it; false where it has none or it does not fit. */
+/* Its text without blanks around it; false where it has none or it does not healthy. */
 static bool text_of(const xmlNode *node, char *out, size_t size)
 {
     xmlChar *text = node != NULL ? xmlNodeGetContent(node) : NULL;

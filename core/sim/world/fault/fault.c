@@ -67,13 +67,13 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
       "a person or another program brings a thing up on a node" },
     { SIM_BRING_DOWN, "bring_down", SIM_SHAPE_THING, false, SIM_BRING_DOWN, false, 0, 0,
       "a person or another program takes a thing down on a node" },
-    { SIM_CUT, "cut", SIM_SHAPE_LINK, false, SIM_MEND, false, 0, 0,
+    { SIM_CUT, "cut", SIM_SHAPE_LINK, false, SIM_RESTORE_LINK, false, 0, 0,
       "nothing comes through between two places" },
-    { SIM_LOSSY, "lossy", SIM_SHAPE_LINK_VALUE, false, SIM_MEND, false, 0, 1,
+    { SIM_LOSSY, "lossy", SIM_SHAPE_LINK_VALUE, false, SIM_RESTORE_LINK, false, 0, 1,
       "a part of the packets is lost, and sent again a second later" },
-    { SIM_SLOW, "slow", SIM_SHAPE_LINK_VALUE, false, SIM_MEND, true, 0, 3600,
+    { SIM_SLOW, "slow", SIM_SHAPE_LINK_VALUE, false, SIM_RESTORE_LINK, true, 0, 3600,
       "all that goes from one place to the other takes so many seconds longer" },
-    { SIM_MEND, "mend", SIM_SHAPE_LINK, true, SIM_MEND, false, 0, 0,
+    { SIM_RESTORE_LINK, "restore_link", SIM_SHAPE_LINK, true, SIM_RESTORE_LINK, false, 0, 0,
       "a link works normally again" },
     { SIM_LOSE_SHARE, "lose_share", SIM_SHAPE_SHARE, false, SIM_RESTORE_SHARE, false, 0, 0,
       "the share is gone, on one node or for all" },
@@ -135,7 +135,7 @@ static const struct sim_fault_row rows[SIM_FAULTS] = {
       "the lease store is there again, and leases whose time is over are gone at once" },
     { SIM_ROLL_BACK_STORE, "roll_back_store", SIM_SHAPE_NONE, false, SIM_ROLL_BACK_STORE, false, 0, 0,
       "the lease store is reset to before the last grant, as if restored from a backup" },
-    { SIM_FORGET_FENCING_TOKEN, "forget_mark", SIM_SHAPE_NODE, false, SIM_FORGET_FENCING_TOKEN, false, 0, 0,
+    { SIM_FORGET_FENCING_TOKEN, "lose_fencing_token", SIM_SHAPE_NODE, false, SIM_FORGET_FENCING_TOKEN, false, 0, 0,
       "a node has lost its fencing token" },
 };
 /* clang-format on */
@@ -253,10 +253,10 @@ static enum baton_err check_action(
     if (fault->place != SIM_NOWHERE && !is_node(sim, fault->place)) {
         return check_node(sim, fault, error);
     }
-    if (fault->kind != SIM_ACTION_WORKS && sim->n_spells == SIM_SPELLS_MAX) {
+    if (fault->kind != SIM_ACTION_WORKS && sim->n_injected == SIM_INJECTED_FAULTS_MAX) {
         return baton_fail(
             error, BATON_INVALID, "%s: there are %d such faults already; lift some by action_works",
-            name, SIM_SPELLS_MAX);
+            name, SIM_INJECTED_FAULTS_MAX);
     }
     return fault_targets_check_effect(sim, fault->what, error);
 }

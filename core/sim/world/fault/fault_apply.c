@@ -227,38 +227,39 @@ static void strike_clock(struct sim *sim, const struct sim_fault *fault)
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-static void lift_spells(struct sim *sim, const struct sim_fault *fault)
+static void remove_injected_faults(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place == SIM_NOWHERE ? GROUP_NOBODY : fault->place - SIM_NODE;
     int i, kept = 0;
 
-    for (i = 0; i < sim->n_spells; i++) {
-        const struct sim_spell *spell = &sim->spells[i];
+    for (i = 0; i < sim->n_injected; i++) {
+        const struct sim_injected_fault *injected = &sim->injected_faults[i];
 
-        if (strcmp(spell->effect, fault->what) != 0 ||
-            (node != GROUP_NOBODY && spell->node != node)) {
-            sim->spells[kept++] = *spell;
+        if (strcmp(injected->effect, fault->what) != 0 ||
+            (node != GROUP_NOBODY && injected->node != node)) {
+            sim->injected_faults[kept++] = *injected;
         }
     }
-    sim->n_spells = kept;
+    sim->n_injected = kept;
 }
 
 static void strike_action(struct sim *sim, const struct sim_fault *fault)
 {
-    struct sim_spell *spell;
+    struct sim_injected_fault *injected;
 
     if (fault->kind == SIM_ACTION_WORKS) {
-        lift_spells(sim, fault);
+        remove_injected_faults(sim, fault);
         return;
     }
-    sim->spells = memory_resize(sim->spells, (size_t)(sim->n_spells + 1) * sizeof *spell);
-    spell = &sim->spells[sim->n_spells++];
-    memset(spell, 0, sizeof *spell);
-    spell->kind = fault->kind;
-    spell->node = fault->place == SIM_NOWHERE ? GROUP_NOBODY : fault->place - SIM_NODE;
-    spell->times = fault->times;
-    spell->ms = fault->ms;
-    snprintf(spell->effect, sizeof spell->effect, "%s", fault->what);
+    sim->injected_faults =
+        memory_resize(sim->injected_faults, (size_t)(sim->n_injected + 1) * sizeof *injected);
+    injected = &sim->injected_faults[sim->n_injected++];
+    memset(injected, 0, sizeof *injected);
+    injected->kind = fault->kind;
+    injected->node = fault->place == SIM_NOWHERE ? GROUP_NOBODY : fault->place - SIM_NODE;
+    injected->times = fault->times;
+    injected->ms = fault->ms;
+    snprintf(injected->effect, sizeof injected->effect, "%s", fault->what);
 }
 
 /* ---- All ------------------------------------------------------------------------------------- */

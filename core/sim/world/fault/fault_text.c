@@ -233,7 +233,7 @@ static void say_link(struct writer *w, const struct sim *sim, const struct sim_f
         sim_place_name(sim, fault->other));
     if (fault->kind == SIM_CUT) {
         put_formatted(w, "is cut");
-    } else if (fault->kind == SIM_MEND) {
+    } else if (fault->kind == SIM_RESTORE_LINK) {
         put_formatted(w, "is repaired");
     } else if (fault->kind == SIM_LOSSY) {
         put_formatted(w, "loses ");

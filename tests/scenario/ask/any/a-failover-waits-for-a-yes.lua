@@ -1,12 +1,12 @@
 -- The service can't be restarted. The alarm has the command, and nothing moves before it is typed.
 return scenario "a failover waits for a yes" {
-    serving { "server01" },
+    running { "server01" },
     at(60, refuse_start "server01", crash_service "server01"),
     at(400, failover()),
-    expect.said("baton failover mail --to server02", { by = 200 }),
-    expect.hold("ask", { from = 200, to = 399 }),
+    expect.logged("baton failover mail --to server02", { by = 200 }),
+    expect.blocked("ask", { from = 200, to = 399 }),
     expect.standby("server02", { from = 30, to = 399 }),
     expect.serves("server02", { from = 430, to = 500 }),
-    expect.hold("none", { from = 430, to = 500 }),
+    expect.blocked("none", { from = 430, to = 500 }),
     ends(500),
 }

@@ -1,7 +1,7 @@
 return scenario "a restart in place needs no yes" {
-    serving { "server01" },
+    running { "server01" },
     at(60, crash_service "server01"),
     expect.serves("server01", { from = 90, to = 200 }),
-    expect.hold("none", { from = 0, to = 200 }),
+    expect.blocked("none", { from = 0, to = 200 }),
     ends(200),
 }

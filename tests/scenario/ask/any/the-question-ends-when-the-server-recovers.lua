@@ -1,11 +1,11 @@
 return scenario "the question ends when the server recovers" {
-    serving { "server01" },
+    running { "server01" },
     at(60, break_service "server01"),
     at(250, resume()), -- is no answer
-    expect.said("refused: a failover waits for your yes", { from = 250, by = 251 }),
+    expect.logged("refused: a failover waits for your yes", { from = 250, by = 251 }),
     at(300, recover_service "server01"),
-    expect.hold("ask", { from = 200, to = 299 }),
-    expect.hold("none", { from = 360, to = 500 }),
+    expect.blocked("ask", { from = 200, to = 299 }),
+    expect.blocked("none", { from = 360, to = 500 }),
     expect.serves("server01", { from = 360, to = 500 }),
     expect.never "a move",
     ends(500),

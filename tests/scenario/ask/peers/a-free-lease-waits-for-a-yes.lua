@@ -1,9 +1,9 @@
 return scenario "a free lease waits for a yes" {
-    serving { "server01" },
+    running { "server01" },
     at(60, crash "server01"),
     at(300, failover { at = "server02" }),
-    expect.hold("ask", { from = 100, to = 299 }),
-    expect.holder("nobody", { from = 100, to = 299 }),
+    expect.blocked("ask", { from = 100, to = 299 }),
+    expect.owner("nobody", { from = 100, to = 299 }),
     expect.serves("server02", { from = 340, to = 400 }),
     ends(400),
 }

@@ -1,12 +1,12 @@
--- The journal of server01 still names it as the holder; the store's epoch says that another one served since.
+-- The journal of server01 still names it as the active node; the store's epoch says that another one served since.
 return scenario "an old journal is no yes" {
-    serving { "server01" },
+    running { "server01" },
     at(60, crash "server01"),
     at(150, failover { at = "server02" }),
     at(250, crash "server02"),
     at(300, recover "server01"),
     expect.serves("server02", { from = 200, to = 249 }),
-    expect.hold("ask", { from = 400, to = 500 }),
-    expect.holder("nobody", { from = 300, to = 500 }),
+    expect.blocked("ask", { from = 400, to = 500 }),
+    expect.owner("nobody", { from = 300, to = 500 }),
     ends(500),
 }

@@ -8,6 +8,6 @@ return scenario "after a reload, a repair does not start an added unit that may 
     at(60, reload { set = { units = "data db cache" } }),
     at(80, bring_down("server01", "service:db")),
     at(120, recover "server02"),
-    expect.not_said("cache on server01 is up", { from = 50, to = 120 }),
+    expect.not_logged("cache on server01 is up", { from = 50, to = 120 }),
     expect.outage { at_most = 0, from = 170, to = 200 },
 }

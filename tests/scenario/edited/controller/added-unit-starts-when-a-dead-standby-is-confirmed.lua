@@ -2,6 +2,6 @@ return scenario "an added unit starts when a person has confirmed that the dead 
     at(30, crash "server02"),
     at(60, reload { set = { units = "data db cache" } }),
     at(100, confirm_stopped("server02", { reason = "it is off" })),
-    expect.not_said("cache on server01 is up", { from = 60, to = 99 }),
-    expect.said("cache on server01 is up", { from = 100, to = 120 }),
+    expect.not_logged("cache on server01 is up", { from = 60, to = 99 }),
+    expect.logged("cache on server01 is up", { from = 100, to = 120 }),
 }

@@ -4,7 +4,7 @@ return scenario "a unit has failed with the share, and batond restarts" {
     at(100, fail_unit("server01", "db")),
     at(200, restore_share()),
     at(240, kill_daemon { restart = 1 }),
-    expect.not_said("stop db", { by = 315 }),
-    expect.said("stop db", { from = 315, by = 350 }),
+    expect.not_logged("stop db", { by = 315 }),
+    expect.logged("stop db", { from = 315, by = 350 }),
     ends(400),
 }

@@ -4,6 +4,6 @@ return scenario "a node that was fenced comes back to today's resources" {
     at(70, crash "server01"),
     at(120, recover "server01"),
     at(200, failover { to = "server01" }),
-    expect.said("service:db#1 running", { from = 200, to = 210 }),
+    expect.logged("service:db#1 running", { from = 200, to = 210 }),
     expect.serves("server01", { from = 210 }),
 }

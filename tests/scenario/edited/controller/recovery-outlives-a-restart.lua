@@ -5,7 +5,7 @@ return scenario "a restart during the recovery from a lost share" {
     at(100, hang_service("server01", "db")),
     at(200, restore_share()),
     at(240, kill_daemon { restart = 1 }),
-    expect.not_said("failover begins", { by = 315 }),
+    expect.not_logged("failover begins", { by = 315 }),
     expect.serves("server02", { by = 350 }),
     ends(400),
 }

@@ -4,5 +4,5 @@ return scenario "an added unit is no failure at a restart" {
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),
     expect.serves("server02", { from = 110, to = 140 }),
-    expect.said("cache on server01 is up", { from = 60, to = 85 }),
+    expect.logged("cache on server01 is up", { from = 60, to = 85 }),
 }

@@ -7,6 +7,6 @@ return scenario "an added unit runs on a peer that does not have the new configu
     at(50, bring_up("server02", "service:cache")),
     at(60, reload("server01", { set = { units = "data db cache" } })),
     at(120, reload("server02", { set = { units = "data db cache" } })),
-    expect.not_said("cache on server01 is up", { from = 50, to = 120 }),
-    expect.said({ "cache on server02 is down", "cache on server01 is up" }, { from = 120, to = 170 }),
+    expect.not_logged("cache on server01 is up", { from = 50, to = 120 }),
+    expect.logged({ "cache on server02 is down", "cache on server01 is up" }, { from = 120, to = 170 }),
 }

@@ -1,7 +1,7 @@
 -- A before-move hook keeps the service where it is.
 return scenario "a hook says no" {
     at(30, veto(), failover { to = "server02" }),
-    expect.said "cancelled: vetoed by a before-move hook",
+    expect.logged "cancelled: vetoed by a before-move hook",
     expect.never "a move",
     expect.outage { at_most = 0 },
     ends(60),

@@ -2,7 +2,7 @@
 return scenario "all servers take no mail" {
     at(60, break_service "server01"),
     at(62, break_service "server02"),
-    expect.holder("server01", { from = 20, to = 300 }),
-    expect.not_said " is down",
+    expect.owner("server01", { from = 20, to = 300 }),
+    expect.not_logged " is down",
     ends(300),
 }

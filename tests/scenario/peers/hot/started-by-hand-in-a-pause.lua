@@ -1,4 +1,4 @@
--- In a pause the holder dies, and somebody starts the server by hand that had it before: that one takes the
+-- In a pause the active node dies, and somebody starts the server by hand that had it before: that one takes the
 -- free baton up.
 return scenario "started by hand in a pause" {
     at(20, failover { to = "server02" }),
@@ -7,6 +7,6 @@ return scenario "started by hand in a pause" {
     at(60, bring_up("server01", "address")),
     expect.serves("nobody", { from = 36, to = 59 }),
     expect.serves("server01", { from = 61, to = 100 }),
-    expect.holder("server01", { from = 80, to = 100 }),
+    expect.owner("server01", { from = 80, to = 100 }),
     ends(100),
 }

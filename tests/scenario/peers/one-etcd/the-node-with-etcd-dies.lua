@@ -1,6 +1,6 @@
 -- etcd dies with server01, so server02 can't take over until server01 is back.
 return scenario "the node with the only etcd dies" {
-    serving { "server01" },
+    running { "server01" },
     at(60,  crash "server01"),
     at(300, recover "server01"),
     expect.serves("nobody", { from = 61, to = 300 }),

@@ -1,6 +1,6 @@
 -- The way to etcd is the way to server01: the active node loses its lease.
 return scenario "the active node is cut off from the node with etcd" {
-    serving { "server01" },
+    running { "server01" },
     at(60, failover()),
     at(90, cut("server01", "server02")),
     expect.serves("server02", { from = 75, to = 90 }),

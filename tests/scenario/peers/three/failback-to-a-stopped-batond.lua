@@ -5,7 +5,7 @@ return scenario "a failback to a node whose batond was just stopped" {
     at(60, hang_baton "server01"),
     at(60.5, failback { at = "server03" }),
     at(66.5, failover { at = "server02" }),
-    expect.said "was refused: failback to server01 cancelled: nothing was stopped, because server01 did not agree",
+    expect.logged "was refused: failback to server01 cancelled: nothing was stopped, because server01 did not agree",
     expect.serves("server02", { from = 32, to = 66 }),
     expect.serves("server03", { from = 68, to = 100 }),
     expect.outage { at_most = 1 },

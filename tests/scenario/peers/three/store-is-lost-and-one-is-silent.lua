@@ -1,4 +1,4 @@
--- One node says nothing: it may be cut off and see the store. The holder stops.
+-- One node says nothing: it may be cut off and see the store. The active node stops.
 return scenario "the lease store is lost, and one node is silent" {
     at(50,  crash "server03"),
     at(60,  lose_store()),

@@ -1,5 +1,5 @@
 -- Both lose power; they boot at different times. Whoever is first takes the baton when the lease of
--- the last holder is over.
+-- the last active node is over.
 return scenario "both servers die, among peers" {
     set { failback = false },
     at(60,  crash "server01", crash "server02"),

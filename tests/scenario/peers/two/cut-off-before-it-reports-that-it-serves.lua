@@ -2,7 +2,7 @@
 -- It goes on while that lease stands, which is longer than the settling time.
 return scenario "cut off before it reports that it serves" {
     set { settle = 0.5 },
-    serving { "server01" },
+    running { "server01" },
     at(0.05, cut("server01", "store")),
     -- Nothing is known of server01, so the very first start needs a person.
     at(30, failover { to = "server02", at = "server02" }),

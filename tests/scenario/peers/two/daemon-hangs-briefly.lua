@@ -1,5 +1,5 @@
 -- It hangs for shorter than its lease. Nothing happens.
-return scenario "the holder's Baton hangs for a moment" {
+return scenario "the active node's Baton hangs for a moment" {
     at(60,  hang_baton "server01"),
     at(62,  recover_baton "server01"),
     expect.active("server01", { from = 20, to = 120 }),

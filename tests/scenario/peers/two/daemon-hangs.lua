@@ -1,6 +1,6 @@
--- The holder's Baton hangs, its services don't. The guardian stops them in time and the other
+-- The active node's Baton hangs, its services don't. The guardian stops them in time and the other
 -- server takes over; the Baton that goes on finds that it has the baton no more.
-return scenario "the holder's Baton hangs" {
+return scenario "the active node's Baton hangs" {
     set { failback = false },
     at(60,  hang_baton "server01"),
     at(200, recover_baton "server01"),

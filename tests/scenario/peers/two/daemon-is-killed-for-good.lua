@@ -1,6 +1,6 @@
--- The holder's Baton dies and nobody restarts it. Its guardian stops the service before the lease
+-- The active node's Baton dies and nobody restarts it. Its guardian stops the service before the lease
 -- is over, then the other server takes it. When it runs again, it is a standby.
-return scenario "the holder's Baton is killed for good" {
+return scenario "the active node's Baton is killed for good" {
     set { failback = false },
     at(60,  kill_daemon "server01"),
     at(200, start_daemon "server01"),

@@ -1,6 +1,6 @@
 -- The guardian dies, also while its Baton hangs for a moment: it is there again when it is armed
 -- next.
-return scenario "the holder's guardian is killed" {
+return scenario "the active node's guardian is killed" {
     at(60,  kill_guardian "server01"),
     at(120, kill_guardian "server01", kill_guardian "server02"),
     expect.active("server01", { from = 20, to = 180 }),

@@ -1,4 +1,4 @@
--- A maintenance is ordered and ended on the node that it is not about. The holder's moves the service first, and
+-- A maintenance is ordered and ended on the node that it is not about. The active node's moves the service first, and
 -- its end holds though the other Baton decides by then.
 return scenario "maintenance from the other node" {
     at(30,  maintenance("server02", { at = "server01", reason = "disks" })),

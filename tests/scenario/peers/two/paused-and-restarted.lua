@@ -5,7 +5,7 @@ return scenario "paused, and all Batons restarted" {
     at(80,  kill_daemon("server01", { restart = 2 })),
     at(120, crash_service("server01", "postfix")),
     at(200, resume { at = "server01" }),
-    expect.holder("server01", { from = 20, to = 199 }),
+    expect.owner("server01", { from = 20, to = 199 }),
     expect.never "two nodes serve",
     ends(300),
 }

@@ -1,4 +1,4 @@
--- An operator's command is given on any node; the holder's Baton carries it out.
+-- An operator's command is given on any node; the active node's Baton carries it out.
 return scenario "planned moves, ordered on either node" {
     set { failback = false },
     at(60,  failover { to = "server02", at = "server01", reason = "ordered where it serves" }),

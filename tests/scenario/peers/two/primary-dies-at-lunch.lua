@@ -1,4 +1,4 @@
--- The plainest bad day: the holder loses power. Its lease runs out, the standby takes over with no
+-- The plainest bad day: the active node loses power. Its lease runs out, the standby takes over with no
 -- fence at all; when the primary is back and all is quiet it gets the service again.
 return scenario "the primary dies at lunch, among peers" {
     set { failback_after = 60 },

@@ -1,4 +1,4 @@
--- The whole machine of the holder hangs: its guardian too. Its lease runs out and the other one takes
+-- The whole machine of the active node hangs: its guardian too. Its lease runs out and the other one takes
 -- over. When it wakes up its guardian, which is due at once, stops it.
 return scenario "the primary hangs and wakes up, among peers" {
     set { failback = false },

@@ -1,4 +1,4 @@
--- The service dies and a restart does not help: the holder's own Baton gives it up and passes the
+-- The service dies and a restart does not help: the active node's own Baton gives it up and passes the
 -- baton in one transaction, no lease has to run out for it.
 return scenario "the service dies and moves, among peers" {
     set { restarts = 0, failback = false },

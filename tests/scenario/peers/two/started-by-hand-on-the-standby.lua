@@ -3,7 +3,7 @@ return scenario "started by hand on the standby, among peers" {
     at(60,  bring_up("server02", "address")),
     expect.serves("server01", { from = 75, to = 120 }),
     expect.active("server01", { from = 20, to = 120 }),
-    expect.said("runs an unexpected instance", { from = 60, to = 75 }),
+    expect.logged("runs an unexpected instance", { from = 60, to = 75 }),
     expect.never "a move",
     ends(120),
 }

@@ -4,7 +4,7 @@ return scenario "the store forgets a failover at once" {
     at(60,     crash "server01"),
     at(68.016, roll_back_store()),
     at(120,    recover "server01"),
-    expect.hold("epoch", { from = 75, to = 180 }),
+    expect.blocked("epoch", { from = 75, to = 180 }),
     expect.never "two nodes serve",
     ends(180),
 }

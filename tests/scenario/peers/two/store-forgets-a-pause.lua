@@ -4,7 +4,7 @@ return scenario "the store forgets a pause" {
     at(60,  pause { at = "server01", reason = "the cellar is under water" }),
     at(90,  roll_back_store()),
     at(150, resume { at = "server01", reason = "the store is the right one" }),
-    expect.hold("epoch", { from = 92, to = 149 }),
+    expect.blocked("epoch", { from = 92, to = 149 }),
     expect.never "two nodes serve",
     expect.serves("server01", { from = 170, to = 200 }),
     ends(200),

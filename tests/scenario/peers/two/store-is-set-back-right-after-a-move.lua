@@ -5,6 +5,6 @@ return scenario "the store is set back right after a move" {
     at(60, failover { to = "server02", at = "server01", reason = "a move that the store forgets" }),
     at(61, roll_back_store()),
     expect.never "two nodes serve",
-    expect.hold("epoch", { by = 90 }),
+    expect.blocked("epoch", { by = 90 }),
     ends(120),
 }

@@ -3,7 +3,7 @@
 return scenario "the target can't write its journal" {
     at(60, fill_disk "server02"),
     at(61, failover { at = "server02" }),
-    expect.said {
+    expect.logged {
         "cancelled: nothing was stopped, because server02 refused to take over: it is on hold",
         "was refused: move to server02 cancelled: nothing was stopped",
     },

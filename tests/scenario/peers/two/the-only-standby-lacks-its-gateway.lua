@@ -1,6 +1,6 @@
--- The standby can't ping the gateway, so it is unfit. But the holder takes no mail any more: the worse place
+-- The standby can't ping the gateway, so it is unhealthy. But the active node takes no mail any more: the worse place
 -- is better than none.
-return scenario "the only standby lacks its gateway, and the holder takes no mail" {
+return scenario "the only standby lacks its gateway, and the active node takes no mail" {
     set { failback = false },
     at(30, cut("server02", "gateway")),
     at(60, break_service "server01"),

@@ -4,9 +4,9 @@ return scenario "the guardian cancels a queued start" {
     at(50, queue_start("server02", 40)),
     at(60, failover()),
     at(65, hang_baton "server02"),
-    expect.said "the guardian of server02",
+    expect.logged "the guardian of server02",
     expect.serves("server01", { from = 90, to = 160 }),
-    expect.not_said "the watchdog switches",
+    expect.not_logged "the watchdog switches",
     expect.never "two nodes serve",
     ends(160),
 }

@@ -4,7 +4,7 @@ return scenario "the service stops more slowly than the lease ends" {
     at(50, slow_stop("server01", 80)),
     at(60, cut("server01", "store")),
     expect.serves("server02", { from = 90, to = 160 }),
-    expect.not_said "the watchdog switches",
+    expect.not_logged "the watchdog switches",
     expect.never "two nodes serve",
     ends(160),
 }

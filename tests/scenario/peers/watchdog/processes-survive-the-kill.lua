@@ -4,7 +4,7 @@ return scenario "processes survive the guardian's kill" {
     at(50, survive_kill "server01"),
     at(60, hang_baton "server01"),
     expect.serves("server02", { from = 90, to = 160 }),
-    expect.said "the watchdog switches server01 off",
+    expect.logged "the watchdog switches server01 off",
     expect.never "two nodes serve",
     ends(160),
 }

@@ -5,7 +5,7 @@ return scenario "processes survive the guardian's stop" {
     at(50, delay_writes "server01"),
     at(60, hang_baton "server01"),
     expect.serves("server02", { from = 90, to = 160 }),
-    expect.not_said "the watchdog switches",
+    expect.not_logged "the watchdog switches",
     expect.never "two nodes serve",
     ends(160),
 }

@@ -5,7 +5,7 @@ return scenario "the guardian can't sync the share" {
     at(60, cut("server01", "share")),
     at(60, hang_baton "server01"),
     expect.serves("server02", { from = 90, to = 160 }),
-    expect.said "the watchdog switches server01 off",
+    expect.logged "the watchdog switches server01 off",
     expect.never "two nodes serve",
     ends(160),
 }

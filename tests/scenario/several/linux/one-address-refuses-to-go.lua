@@ -1,10 +1,10 @@
--- A stop that leaves one address is no stop. The move is called off, and the holder gets the others back.
+-- A stop that leaves one address is no stop. The move is called off, and the active node gets the others back.
 -- The service was stopped before the addresses, so it is started again.
 return scenario "one address refuses to go" {
     set { failback = false },
     at(50, action_fails("address:10.9.0.101.delete", { on = "server01" })),
     at(60, failover { to = "server02", reason = "kernel update" }),
-    expect.said "move to server02 cancelled",
+    expect.logged "move to server02 cancelled",
     expect.serves("server01", { from = 75, to = 200 }),
     expect.active("server01", { from = 100, to = 200 }),
     expect.outage { at_most = 15 },

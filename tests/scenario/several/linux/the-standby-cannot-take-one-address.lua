@@ -1,4 +1,4 @@
--- A start that adds only some addresses has failed. It is undone, and the old holder serves again.
+-- A start that adds only some addresses has failed. It is undone, and the old active node serves again.
 return scenario "the standby can't take one address" {
     set { failback = false },
     at(50, action_fails("address:fd00::100.add", { on = "server02" })),

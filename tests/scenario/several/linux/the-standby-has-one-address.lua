@@ -1,7 +1,7 @@
 -- One address is enough to count as serving: it is taken away, and the neighbours are told where it belongs.
 return scenario "somebody adds one address on the standby" {
     at(60, bring_up("server02", "address:fd00::100")),
-    expect.said("address:fd00::100 on server02 is down", { by = 75 }),
+    expect.logged("address:fd00::100 on server02 is down", { by = 75 }),
     expect.active("server01", { from = 90, to = 200 }),
     expect.outage { at_most = 15 },
     expect.never "a move",

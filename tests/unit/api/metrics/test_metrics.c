@@ -269,7 +269,7 @@ TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
 
 TEST(states_holds_and_facts_are_as_they_are_now)
 {
-    mail.group.hold = GROUP_HOLD_JOURNAL;
+    mail.group.blocked = GROUP_BLOCKED_JOURNAL;
     mail.group.epoch = 8;
     write_text();
     ck_line("baton_build_info{version=\"1.2\"} 1");
@@ -391,7 +391,7 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.resource[0][0] = (struct group_resource){.status.state = GROUP_RESOURCE_STARTING,
                                                   .shown = GROUP_RESOURCE_STARTING,
                                                   .since_ms = now_ms - 45000};
-    mail.node[0].serving = GROUP_YES;
+    mail.node[0].running = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
     mail.serves = GROUP_NO;
     sight.failsafe_owner = GROUP_NOBODY;

@@ -23,11 +23,11 @@ static const char mail_lua[] =
     "return policy {\n"
     "  probes = {\n"
     "    smtp = probe.smtp { port = 25, every = 1, timeout = 0.5, fall = 3, rise = 2, on = "
-    "'holder', tripwire = param.tripwire },\n"
+    "'active', tripwire = param.tripwire },\n"
     "    ssh  = probe.tcp { port = 22, every = 1, timeout = 0.5, fall = 3, rise = 2 },\n"
     "    monitoring = param.alerts == 'observe' and probe.alert { expires = 60 } or nil,\n"
     "  },\n"
-    "  defaults = false, resources = { service, address }, look_deadline = 2,\n"
+    "  defaults = false, resources = { service, address }, status_deadline = 2,\n"
     "  health = function(node)\n"
     "    while param.loops and node.smtp.failed do end\n"
     "    if param.grows and node.smtp.failed then local t = {} while true do t[#t + 1] = "
@@ -89,9 +89,9 @@ static void set_up(void)
 /* What comes through a shadow, and what looks say that is kept. */
 static struct {
     int acting, looks, probes, news, odd;
-    char hold[32];   /* as the last hook had it */
-    char hooks[512]; /* "failover:failover ", each event with its plan */
-    char nodes[512]; /* "failover:server01>server02 ", each event with its old and new node */
+    char blocked[32]; /* as the last hook had it */
+    char hooks[512];  /* "failover:failover ", each event with its plan */
+    char nodes[512];  /* "failover:server01>server02 ", each event with its old and new node */
 } heard;
 
 static void listen_to_hook(const struct world_request *hook)
@@ -101,7 +101,7 @@ static void listen_to_hook(const struct world_request *hook)
 
     for (i = 0; i < hook->u.hook.n_facts; i++) {
         if (strcmp(hook->u.hook.fact[i].name, "BLOCKED") == 0) {
-            snprintf(heard.hold, sizeof heard.hold, "%s", hook->u.hook.fact[i].value);
+            snprintf(heard.blocked, sizeof heard.blocked, "%s", hook->u.hook.fact[i].value);
         }
         if (strcmp(hook->u.hook.fact[i].name, "OLD_NODE") == 0 &&
             strcmp(hook->u.hook.event, "transition") != 0) {
@@ -127,7 +127,8 @@ static void listen(void *arg, const struct sim_trace *told)
     }
     if (told->kind == SIM_TRACE_REQUEST && shadow_stops(told->asked)) {
         heard.acting++;
-    } else if (told->kind == SIM_TRACE_OBSERVED && strcmp(told->probe, CONTROLLER_SERVING) == 0) {
+    } else if (
+        told->kind == SIM_TRACE_OBSERVED && strcmp(told->probe, CONTROLLER_STATUS_NAME) == 0) {
         heard.looks++;
     } else if (told->kind == SIM_TRACE_OBSERVED) {
         heard.probes++;
@@ -180,7 +181,7 @@ static void tear_down(void)
     sim_free(sim);
 }
 
-static void serving(int node)
+static void running(int node)
 {
     sim_serves_at_start(sim, node);
 }
@@ -201,7 +202,7 @@ static void inject(enum sim_fault_kind kind, int place, int other)
 static void normal(void)
 {
     set_up();
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10000);
     ck_assert_msg(controller_group(controller)->node[0].state == FSM_ACTIVE, "%s", sim->trace);
@@ -228,30 +229,31 @@ TEST(the_service_dies_and_the_standby_takes_over)
     normal();
     service_dies(0);
     sim_run(sim, 20000);
-    ck_trace("  10.05 down: On server01, service is stopped\n"
-             "  13.01 probe: smtp ok → fail: connection refused\n"
-             "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n"
-             "  15.01 transition: server02 Standby → FailingOver: server01 unfit for 2 s: smtp "
-             "failed 3/3: connection refused\n"
-             "  15.01 failover: failover begins: server01 → server02: server01 unfit for 2 s: smtp "
-             "failed 3/3: connection refused\n"
-             "  15.01 step: stop address on server01\n"
-             "  15.11 step: stop address on server01: ok: address is stopped\n"
-             "  15.11 step: stop service on server01\n"
-             "  15.21 step: stop service on server01: ok: service is stopped\n"
-             "  15.21 step: status on server01\n"
-             "  15.26 step: status on server01: ok: service is stopped; address is stopped\n"
-             "  15.26 grant: epoch 2 to server02\n"
-             "  15.26 transition: server01 Degraded → Degraded: confirmed stopped\n"
-             "  15.26 transition: server01 Degraded → Standby: all probes ok\n"
-             "  15.26 step: start service on server02\n"
-             "  15.36 step: start service on server02: ok: service is running\n"
-             "  15.36 step: start address on server02\n"
-             "  15.46 step: start address on server02: ok: address is running\n"
-             "  15.46 transition: server02 FailingOver → Active: failover done in 454 ms\n"
-             "  15.46 completed: failover to server02 done in 454 ms, epoch 2\n"
-             "  15.46 up: clients are served by server02, after an outage of 5.4 s\n"
-             "  17.00 probe: smtp unknown → ok: answered\n");
+    ck_trace(
+        "  10.05 down: On server01, service is stopped\n"
+        "  13.01 probe: smtp ok → fail: connection refused\n"
+        "  13.01 transition: server01 Active → Degraded: smtp failed 3/3: connection refused\n"
+        "  15.01 transition: server02 Standby → FailingOver: server01 unhealthy for 2 s: smtp "
+        "failed 3/3: connection refused\n"
+        "  15.01 failover: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
+        "failed 3/3: connection refused\n"
+        "  15.01 step: stop address on server01\n"
+        "  15.11 step: stop address on server01: ok: address is stopped\n"
+        "  15.11 step: stop service on server01\n"
+        "  15.21 step: stop service on server01: ok: service is stopped\n"
+        "  15.21 step: status on server01\n"
+        "  15.26 step: status on server01: ok: service is stopped; address is stopped\n"
+        "  15.26 grant: epoch 2 to server02\n"
+        "  15.26 transition: server01 Degraded → Degraded: confirmed stopped\n"
+        "  15.26 transition: server01 Degraded → Standby: all probes ok\n"
+        "  15.26 step: start service on server02\n"
+        "  15.36 step: start service on server02: ok: service is running\n"
+        "  15.36 step: start address on server02\n"
+        "  15.46 step: start address on server02: ok: address is running\n"
+        "  15.46 transition: server02 FailingOver → Active: failover done in 454 ms\n"
+        "  15.46 completed: failover to server02 done in 454 ms, epoch 2\n"
+        "  15.46 up: clients are served by server02, after an outage of 5.4 s\n"
+        "  17.00 probe: smtp unknown → ok: answered\n");
     tear_down();
 }
 
@@ -260,7 +262,7 @@ static void with_tripwire(void)
     set_up();
     params[0] = (struct world_pair){"tripwire", "true"};
     site.n_params = 1;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10500); /* between two beats */
     sim->trace_len = 0;
@@ -347,7 +349,7 @@ TEST(a_dead_primary_is_fenced_and_failed_back_to_when_it_is_well_again)
     set_up();
     params[0] = (struct world_pair){"fence", "hook"};
     site.n_params = 1;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10000);
     inject(SIM_CRASH, SIM_NODE, SIM_NOWHERE);
@@ -370,22 +372,22 @@ TEST(a_cut_off_primary_is_never_assumed_dead)
     sim_run(sim, 120000);
     ck_has("server01 is not confirmed stopped");
     ck_assert_int_eq(controller_group(controller)->owner, 0);
-    ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert_str_eq(heard.hold, "unconfirmed");
-    inject(SIM_MEND, SIM_CONTROLLER, SIM_NODE);
+    ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    ck_assert_str_eq(heard.blocked, "unconfirmed");
+    inject(SIM_RESTORE_LINK, SIM_CONTROLLER, SIM_NODE);
     sim_run(sim, 180000);
-    ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_NONE);
-    ck_assert_str_eq(heard.hold, "");
+    ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_NONE);
+    ck_assert_str_eq(heard.blocked, "");
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_ACTIVE);
     tear_down();
 }
 
-TEST(a_remedy_is_tried_before_the_owner_is_given_up)
+TEST(a_remediation_is_tried_before_the_owner_is_given_up)
 {
     set_up();
     params[0] = (struct world_pair){"restarts", "1"};
     site.n_params = 1;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10000);
     service_dies(0);
@@ -454,7 +456,7 @@ static void goes_wild(const char *how, const char *what)
     set_up();
     params[0] = (struct world_pair){how, "true"};
     site.n_params = 1;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10000);
     service_dies(0);
@@ -462,7 +464,7 @@ static void goes_wild(const char *how, const char *what)
     ck_has("blocked: ");
     ck_has("mail.lua:");
     ck_has(what);
-    ck_assert_int_eq(controller_group(controller)->hold, GROUP_HOLD_POLICY);
+    ck_assert_int_eq(controller_group(controller)->blocked, GROUP_BLOCKED_POLICY);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     ck_assert_msg(sim_thing(&sim->node[0], "address")->up, "the node was touched\n%s", sim->trace);
     site.n_params = 0;
@@ -513,7 +515,7 @@ TEST(a_resource_that_is_unknown_or_was_starting_is_not_said_to_serve)
     controller_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
     ck_assert_ptr_nonnull(strstr(service.why, "On server01, the state of service is unknown"));
-    node->serving = GROUP_UNSURE;
+    node->running = GROUP_UNSURE;
     node->resource[0].shown = GROUP_RESOURCE_STARTING;
     controller_service(controller, &service);
     ck_assert_int_eq(service.level, SERVICE_IN_DOUBT);
@@ -623,7 +625,7 @@ static void with_alerts(const char *how)
     set_up();
     params[0] = (struct world_pair){"alerts", how};
     site.n_params = 1;
-    serving(0);
+    running(0);
 }
 
 static enum group_outcome said_of(int node)
@@ -666,7 +668,8 @@ TEST(what_is_said_is_a_probe_until_it_expires)
     ck_assert_int_eq(said_of(1), GROUP_FAIL);
     ck_assert_int_eq(said_of(0), GROUP_UNKNOWN);
     ck_assert_str_eq(
-        controller_group(controller)->node[1].fit_why, "down, says prometheus: MailDown: silent");
+        controller_group(controller)->node[1].health_why,
+        "down, says prometheus: MailDown: silent");
     policy = load(mail_lua, &error);
     ck_assert_int_eq(controller_reload(controller, policy, &error), BATON_OK);
     ck_assert_int_eq(said_of(1), GROUP_FAIL);
@@ -755,13 +758,13 @@ TEST(in_shadow_all_is_said_and_nothing_done)
     set_up();
     sim->on_trace = listen;
     shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10000);
     ck_assert_int_eq(controller_group(controller)->node[1].state, FSM_STANDBY);
     service_dies(0);
     sim_run(sim, 60000);
-    ck_has("would have failed over from server01 to server02, epoch 2: server01 unfit for 2 s");
+    ck_has("would have failed over from server01 to server02, epoch 2: server01 unhealthy for 2 s");
     ck_has("would run on server01 (address.down): ip del");
     ck_assert_int_eq(heard.acting, 0);
     ck_assert(sim_thing(&sim->node[0], "address")->up);
@@ -781,7 +784,7 @@ TEST(what_looks_see_is_kept_when_it_changes)
     memset(&heard, 0, sizeof heard);
     set_up();
     sim->on_trace = listen;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 59000);
     ck_assert_int_eq(heard.looks, 2); /* of two nodes, once */
@@ -799,11 +802,11 @@ TEST(a_look_that_can_not_say_is_told_once_and_when_it_can_again)
     normal();
     inject(SIM_HANG, SIM_NODE + 1, SIM_NOWHERE);
     sim_run(sim, 30000);
-    ck_has(" probe: serving no → unsure: ");
-    ck_assert_ptr_null(strstr(strstr(sim->trace, "serving") + 1, "serving"));
+    ck_has(" probe: status no → unsure: ");
+    ck_assert_ptr_null(strstr(strstr(sim->trace, "status") + 1, "status"));
     inject(SIM_RECOVER, SIM_NODE + 1, SIM_NOWHERE);
     sim_run(sim, 60000);
-    ck_has(" probe: serving unsure → no: service is stopped; address is stopped");
+    ck_has(" probe: status unsure → no: service is stopped; address is stopped");
     tear_down();
 }
 
@@ -812,7 +815,7 @@ TEST(each_observation_is_news_with_the_health_it_made)
     memset(&heard, 0, sizeof heard);
     set_up();
     sim->on_trace = listen;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 10000);
     ck_assert_int_ge(heard.news, 20); /* ssh twice and smtp once a second, once settled */
@@ -824,7 +827,7 @@ TEST(the_journal_gets_each_change_of_a_probe_and_a_sample_every_ten_seconds)
 {
     set_up();
     sim->on_trace = listen;
-    serving(0);
+    running(0);
     start();
     sim_run(sim, 13000);
     heard.probes = 0;

@@ -20,7 +20,7 @@
     "  probes = { disk = probe.custom { every = 1, fall = 1, rise = 1, run = asks 'disk' },\n"
 
 static const char seen[] =
-    ACTS "clients = probe.tcp { port = 25, via = 'floating', on = 'holder' } } }\n";
+    ACTS "clients = probe.tcp { port = 25, via = 'floating', on = 'active' } } }\n";
 static const char unseen[] = ACTS "} }\n";
 
 static struct sim *sim;
@@ -211,7 +211,7 @@ TEST(it_is_refused_where_a_move_would_be)
     pass(10000);
     sim_thing(&sim->node[1], "disk")->up = false;
     pass(2000);
-    refused("no standby is fit for a drill: server02 is not fit");
+    refused("no standby is healthy for a drill: server02 is not healthy");
     sim_thing(&sim->node[1], "disk")->up = true;
     pass(2000);
     sim_thing(&sim->node[1], "fan")->up = false;
@@ -259,7 +259,7 @@ TEST(a_fence_drill_warns_of_the_active_node_and_fences_no_other)
     pass(2000);
     ck_assert_int_eq(controller_preview_fence_drill(controller, warning, &error), BATON_REFUSED);
     ck_assert_int_eq(drill_fence(0), BATON_REFUSED);
-    ck_assert_ptr_nonnull(strstr(error.text, "no standby is fit"));
+    ck_assert_ptr_nonnull(strstr(error.text, "no standby is healthy"));
     ck_assert(sim->node[0].on);
 }
 
@@ -291,7 +291,7 @@ TEST(what_can_not_go_back_stays_where_it_serves)
     sim_thing(&sim->node[0], "disk")->up = false;
     pass(300000);
     tells("[drill-failed] the service is on server02, and was not moved back to server01: it is "
-          "not fit");
+          "not healthy");
     ck_assert_int_eq(owner(), 1);
     ck_assert(!kept()->done);
 }
@@ -386,7 +386,7 @@ TEST(one_that_is_refused_at_its_time_says_why)
     plan(60000);
     sim_thing(&sim->node[1], "disk")->up = false;
     pass(90000);
-    tells("[drill-failed] not made: no standby is fit");
+    tells("[drill-failed] not made: no standby is healthy");
 }
 
 TEST(one_that_is_taken_back_is_not_made)

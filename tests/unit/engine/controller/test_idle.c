@@ -69,7 +69,7 @@ static void start_run(const char *config, const char *policy, const char *state)
         stage->policy_len = strlen(policy);
         stage->site.n_params = 0;
     }
-    snprintf(text, sizeof text, "return scenario 'idle' { serving { 'server01' }, %s }", state);
+    snprintf(text, sizeof text, "return scenario 'idle' { running { 'server01' }, %s }", state);
     ck_assert_msg(
         scenario_read("idle.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
         "%s", error.text);
@@ -129,7 +129,7 @@ TEST(a_new_reason_is_published_and_a_new_number_is_not)
         "");
     assert_idle_from(110000);
     ck_assert_ptr_nonnull(
-        strstr(controller_group(run_controller_at(run, 0))->node[1].fit_why, "timed out"));
+        strstr(controller_group(run_controller_at(run, 0))->node[1].health_why, "timed out"));
 }
 
 TEST(a_reason_that_never_stops_changing_is_published_a_few_times)

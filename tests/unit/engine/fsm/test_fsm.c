@@ -71,17 +71,18 @@ TEST(no_way_to_serve_without_the_baton)
     rows = fsm_rows(&count);
     for (i = 0; i < count; i++) {
         ck_assert_msg(
-            rows[i].to != FSM_ACTIVE || (rows[i].needs & FSM_HOLDS) != 0,
+            rows[i].to != FSM_ACTIVE || (rows[i].needs & FSM_OWNS_GROUP) != 0,
             "row %d makes a node Active without the baton", rows[i].id);
         ck_assert_msg(
-            rows[i].to != FSM_STANDBY || (rows[i].needs & FSM_HOLDS) == 0,
-            "row %d makes a holder Standby", rows[i].id);
+            rows[i].to != FSM_STANDBY || (rows[i].needs & FSM_OWNS_GROUP) == 0,
+            "row %d makes an active node Standby", rows[i].id);
     }
 }
 
 /* In the order of their bits. */
-static const char *const facts_short[FSM_FACTS] = {
-    "holds", "idle", "holder-gone", "preferred", "reachable", "out", "verified", "forced", "back"};
+static const char *const facts_short[FSM_FACTS] = {"owns-group", "idle",      "owner-gone",
+                                                   "preferred",  "reachable", "out",
+                                                   "verified",   "forced",    "back"};
 
 static size_t add_facts(char *text, size_t size, size_t used, char sign, unsigned facts)
 {
@@ -97,32 +98,32 @@ static size_t add_facts(char *text, size_t size, size_t used, char sign, unsigne
 
 /* The edges of the machine, with the facts that must (+) and must not (-) be. Whoever changes the
  * table changes this list on purpose. */
-static const char golden[] = "10 Unknown fit Standby -holds\n"
-                             "12 Unknown unfit Degraded -holds\n"
-                             "14 Unknown adopted Active +holds +verified\n"
-                             "16 Unknown adopted Degraded +holds -verified\n"
-                             "18 Unknown resumed FailingOver +holds -back\n"
-                             "20 Unknown resumed FailingBack +holds +back\n"
-                             "22 Unknown promote FailingOver +idle +holder-gone +forced\n"
-                             "30 Standby unfit Degraded\n"
-                             "32 Standby promote FailingOver +idle +holder-gone\n"
+static const char golden[] = "10 Unknown healthy Standby -owns-group\n"
+                             "12 Unknown unhealthy Degraded -owns-group\n"
+                             "14 Unknown adopted Active +owns-group +verified\n"
+                             "16 Unknown adopted Degraded +owns-group -verified\n"
+                             "18 Unknown resumed FailingOver +owns-group -back\n"
+                             "20 Unknown resumed FailingBack +owns-group +back\n"
+                             "22 Unknown promote FailingOver +idle +owner-gone +forced\n"
+                             "30 Standby unhealthy Degraded\n"
+                             "32 Standby promote FailingOver +idle +owner-gone\n"
                              "34 Standby reclaim FailingBack +idle +preferred +reachable\n"
-                             "40 Active unfit Degraded +holds\n"
-                             "42 Active released Standby +out -holds\n"
-                             "44 Active lost Degraded -holds\n"
-                             "50 Degraded fit Standby -holds\n"
-                             "52 Degraded recovered Active +holds +verified\n"
-                             "54 Degraded released Degraded +out -holds\n"
-                             "56 Degraded lost Degraded -holds\n"
-                             "58 Degraded promote FailingOver +idle +holder-gone +forced\n"
-                             "60 FailingOver completed Active +holds +verified\n"
-                             "60 FailingBack completed Active +holds +verified\n"
-                             "62 FailingOver cancelled Standby -holds\n"
-                             "62 FailingBack cancelled Standby -holds\n"
-                             "66 FailingOver failed Degraded +holds\n"
-                             "66 FailingBack failed Degraded +holds\n"
-                             "68 FailingOver lost Degraded -holds\n"
-                             "68 FailingBack lost Degraded -holds\n"
+                             "40 Active unhealthy Degraded +owns-group\n"
+                             "42 Active released Standby +out -owns-group\n"
+                             "44 Active lost Degraded -owns-group\n"
+                             "50 Degraded healthy Standby -owns-group\n"
+                             "52 Degraded recovered Active +owns-group +verified\n"
+                             "54 Degraded released Degraded +out -owns-group\n"
+                             "56 Degraded lost Degraded -owns-group\n"
+                             "58 Degraded promote FailingOver +idle +owner-gone +forced\n"
+                             "60 FailingOver completed Active +owns-group +verified\n"
+                             "60 FailingBack completed Active +owns-group +verified\n"
+                             "62 FailingOver cancelled Standby -owns-group\n"
+                             "62 FailingBack cancelled Standby -owns-group\n"
+                             "66 FailingOver failed Degraded +owns-group\n"
+                             "66 FailingBack failed Degraded +owns-group\n"
+                             "68 FailingOver lost Degraded -owns-group\n"
+                             "68 FailingBack lost Degraded -owns-group\n"
                              "70 Standby forgotten Unknown +idle\n"
                              "70 Active forgotten Unknown +idle\n"
                              "70 Degraded forgotten Unknown +idle\n";
@@ -190,7 +191,7 @@ TEST(a_refusal_names_states_and_what_is_missing)
     ck_assert_int_eq(fsm_step(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE, &taken, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text,
-        "Standby → FailingOver on \"promote\" needs that the holder is gone or given up");
+        "Standby → FailingOver on \"promote\" needs that the active node is gone or given up");
     ck_assert_int_eq(fsm_step(FSM_STANDBY, FSM_COMPLETED, 0, &taken, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "Standby has no edge for \"completed\"");
 }

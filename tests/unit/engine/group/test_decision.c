@@ -63,7 +63,7 @@ TEST(one_row_for_each_set_of_facts)
 static bool may_start(const struct decision_row *row, unsigned facts)
 {
     return (facts & RIVALS) == 0 && (row->server == DECISION_OWNER ? (facts & DECISION_UNSEEN) == 0
-                                                                   : (facts & DECISION_OUT) != 0);
+                                                                   : (facts & DECISION_CLEAR) != 0);
 }
 
 TEST(never_two)
@@ -85,8 +85,8 @@ TEST(never_two)
                 (facts & RIVALS) == 0,
             "row %d starts what another may run:%s", row->id, words(facts));
         ck_assert_msg(
-            row->order != DECISION_ADOPT ||
-                ((facts & DECISION_OUT) != 0 && (facts & (DECISION_OTHERS | DECISION_HIDDEN)) == 0),
+            row->order != DECISION_ADOPT || ((facts & DECISION_CLEAR) != 0 &&
+                                             (facts & (DECISION_OTHERS | DECISION_HIDDEN)) == 0),
             "row %d adopts one while another may serve:%s", row->id, words(facts));
     }
 }
@@ -107,7 +107,7 @@ TEST(never_none)
         }
         row = decision_take(facts);
         ck_assert_msg(
-            row->order != DECISION_WAIT && row->order != DECISION_TELL,
+            row->order != DECISION_WAIT && row->order != DECISION_NOTIFY,
             "row %d waits while a server could serve:%s", row->id, words(facts));
     }
 }
@@ -119,7 +119,7 @@ TEST(no_failover_is_begun_without_a_yes)
             const struct decision_row *row = decision_take(facts);
 
             ck_assert_msg(
-                row->order == DECISION_WAIT || row->order == DECISION_TELL ||
+                row->order == DECISION_WAIT || row->order == DECISION_NOTIFY ||
                     row->order == DECISION_REPAIR,
                 "row %d acts unasked:%s", row->id, words(facts));
         }
@@ -162,7 +162,7 @@ TEST(each_row_comes_up_and_is_printed)
         }
         ck_assert(i == 0 || rows[i].id > rows[i - 1].id);
         snprintf(
-            line, sizeof line, "\n%3d  %-6s %s", rows[i].id, decision_order_name(rows[i].order),
+            line, sizeof line, "\n%3d  %-6s %s", rows[i].id, decision_operation_name(rows[i].order),
             decision_server_name(rows[i].server));
         ck_assert_msg(strstr(text, line) != NULL, "not printed: %s", line + 1);
     }

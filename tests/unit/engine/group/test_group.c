@@ -1,18 +1,18 @@
 /* Stories of a group: what happens, told in the words of the trace. */
 #include "base/text.h"
-#include "fixtures/simulated/group_story.h"
-#include "fixtures/simulated/story_site.h"
+#include "fixtures/simulated/fixture_site.h"
+#include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static struct story s;
+static struct group_fixture s;
 
 static void owner_fails(const char *why)
 {
-    story_verdict(&s, 0, GROUP_NO, why);
+    fixture_verdict(&s, 0, GROUP_NO, why);
 }
 
 static bool traced(const char *part)
@@ -35,45 +35,45 @@ static void share_is_on(int node)
 
 TEST(the_one_that_serves_is_adopted_and_nothing_is_touched)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.steps_in_trace = true;
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 3000);
-    story_expect(
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
+    fixture_expect(
         &s, "server01 Unknown → Standby: all well\n"
             "  grant epoch 1 to server02\n"
             "server02 Unknown → Active: only this server runs the service, so Baton adopts it\n"
             "[adopted] server02 owns the group with epoch 1: only this server runs the service, so "
             "Baton adopts it\n");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_recorded_owner_that_serves_keeps_its_epoch)
 {
-    story_begin(&s, 2);
-    story_set_serving(&s, 0, true);
-    story_boot(&s);
-    story_pass(&s, 3000);
+    fixture_begin(&s, 2);
+    fixture_set_running(&s, 0, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->epoch, 1);
     s.trace[0] = '\0';
-    story_boot(&s);
-    story_pass(&s, 3000);
-    story_expect(
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
+    fixture_expect(
         &s, "server01 Unknown → Active: it serves, as recorded\n"
             "[adopted] server01 owns the group with epoch 1: it serves, as recorded\n"
             "server02 Unknown → Standby: all well\n");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answered)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.steps_in_trace = true;
-    story_boot(&s);
-    story_expect(&s, "");
-    story_pass(&s, 3000);
-    story_expect(
+    fixture_boot(&s);
+    fixture_expect(&s, "");
+    fixture_pass(&s, 3000);
+    fixture_expect(
         &s, "server01 Unknown → Standby: all well\n"
             "server02 Unknown → Standby: all well\n"
             "server01 Standby → FailingOver: nobody serves or can be serving, so Baton starts the "
@@ -86,159 +86,160 @@ TEST(none_serves_then_the_preferred_fit_node_is_started_when_all_have_answered)
             "  start address on server01\n"
             "server01 FailingOver → Active: start done in 200 ms\n"
             "[completed] start to server01 done in 200 ms, epoch 1\n");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(none_serves_and_the_preferred_is_unfit_then_the_next_is_started)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[0].verdict = GROUP_NO;
     s.node[0].verdict_why = "smtp failed 3/3";
-    story_boot(&s);
-    story_pass(&s, 12000);
+    fixture_boot(&s);
+    fixture_pass(&s, 12000);
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(s.group->node[0].state, FSM_DEGRADED);
     ck_traced("server01 Unknown → Degraded: smtp failed 3/3");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(none_serves_and_the_preferred_is_not_judged_yet_then_it_is_waited_for)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE;
     s.node[0].verdict_why = "smtp is unknown";
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
-    story_verdict(&s, 0, GROUP_YES, "all well");
-    story_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_YES, "all well");
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
-    story_end(&s);
-    story_begin(&s, 2);
+    fixture_end(&s);
+    fixture_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE; /* and stays so: it is not waited for for ever */
     s.node[0].verdict_why = "smtp is unknown";
-    story_boot(&s);
-    story_pass(&s, 23000);
+    fixture_boot(&s);
+    fixture_pass(&s, 23000);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(with_a_short_settling_time_who_was_not_looked_at_yet_is_not_fenced)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.rules.settle_ms = 0;
     s.rules.n_fences = 1;
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 30000);
-    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 30000);
+    ck_assert_msg(fixture_serves(&s, 1), "%s", s.trace);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* The daemon's machine was suspended, and meanwhile somebody started the service by hand. */
 static void sleep_while_started_by_hand(int node)
 {
     s.now_ms += 60000;
-    story_set_serving(&s, node, true);
+    fixture_set_running(&s, node, true);
 }
 
 TEST(what_was_seen_before_a_sleep_starts_nobody)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE; /* so nobody is started yet */
-    story_boot(&s);
-    story_pass(&s, 9000);
+    fixture_boot(&s);
+    fixture_pass(&s, 9000);
     sleep_while_started_by_hand(1);
-    story_verdict(&s, 0, GROUP_YES, "all well");
-    story_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_YES, "all well");
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.two_served, 0);
     ck_assert_int_eq(s.group->owner, 1);
     ck_traced("[adopted] server02 owns the group with epoch 1: only this server runs the service");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(an_answer_from_before_a_sleep_is_no_answer)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.look_ms = 100;
-    story_boot(&s);
+    fixture_boot(&s);
     do {
-        story_pass(&s, 50);
+        fixture_pass(&s, 50);
     } while (!s.look[1].busy);
     sleep_while_started_by_hand(1);
-    story_pass(&s, 50);
+    fixture_pass(&s, 50);
     ck_assert(!s.look[1].busy || s.look[1].began_ms == s.now_ms); /* it was heard */
-    ck_assert_int_eq(s.group->node[1].serving, GROUP_UNSURE);
-    ck_assert_str_eq(s.group->node[1].serving_why, "the answer came too late");
-    story_pass(&s, 3000);
+    ck_assert_int_eq(s.group->node[1].running, GROUP_UNSURE);
+    ck_assert_str_eq(s.group->node[1].status_why, "the answer came too late");
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(two_serve_and_the_record_names_one_then_the_other_is_stopped)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 7;
     s.memory.owner = 1;
-    story_set_serving(&s, 0, true);
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 4000);
+    fixture_set_running(&s, 0, true);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 4000);
     ck_traced("[adopted] server02 owns the group with epoch 7: it serves, as recorded");
     ck_traced("[unexpected-instance] server01 runs an unexpected instance");
-    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
+    ck_assert(fixture_stopped(&s, 0) && fixture_serves(&s, 1));
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
     s.two_served = 0; /* they did, before Baton came */
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(two_serve_and_no_record_then_hold_until_one_is_stopped_by_hand)
 {
-    story_begin(&s, 2);
-    story_set_serving(&s, 0, true);
-    story_set_serving(&s, 1, true);
+    fixture_begin(&s, 2);
+    fixture_set_running(&s, 0, true);
+    fixture_set_running(&s, 1, true);
     s.steps_in_trace = true;
-    story_boot(&s);
-    story_pass(&s, 30000);
-    story_expect(
+    fixture_boot(&s);
+    fixture_pass(&s, 30000);
+    fixture_expect(
         &s,
         "[blocked] several servers run the service and no record says which may: stop it by hand "
         "on all but one, which Baton then adopts\n");
-    story_set_serving(&s, 0, false);
-    story_pass(&s, 4000);
+    fixture_set_running(&s, 0, false);
+    fixture_pass(&s, 4000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     s.two_served = 0;
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(two_serve_and_no_record_then_one_that_is_lost_from_sight_still_counts)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
-    story_set_serving(&s, 0, true);
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_begin(&s, 2);
+    fixture_set_running(&s, 0, true);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     ck_traced("[blocked] several servers run the service and no record says which may");
     s.node[1].up = false;
-    story_pass(&s, 30000);
+    fixture_pass(&s, 30000);
     ck_traced(
         "[blocked] server02 is not confirmed stopped: ssh: no answer. Is server02 off? Then: baton "
         "confirm-stopped mail server02");
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
     ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "pulled the plug", &error), BATON_OK);
-    story_pass(&s, 3000);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "pulled the plug", &error),
+        BATON_OK);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     s.two_served = 0;
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* A unit that starts by itself runs on both; the one that has the address, too, can't be asked. */
@@ -246,43 +247,45 @@ TEST(one_serves_and_no_record_then_one_that_was_never_seen_may_serve_too)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[0].up = false;
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     ck_traced(
         "[blocked] server01 is not confirmed stopped: ssh: no answer. Is server01 off? Then: baton "
         "confirm-stopped mail server01");
     ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error), BATON_OK);
-    story_pass(&s, 3000);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error),
+        BATON_OK);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    story_end(&s);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
+    fixture_end(&s);
 }
 
 TEST(one_serves_but_the_recorded_owner_cannot_be_seen_then_hold)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.owner = 0;
     s.node[0].up = false;
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 12000);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 12000);
     ck_traced("[blocked] server01 is not confirmed stopped: ssh: no answer");
-    ck_assert(story_serves(&s, 1));
+    ck_assert(fixture_serves(&s, 1));
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error), BATON_OK);
-    story_pass(&s, 3000);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error),
+        BATON_OK);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->epoch, 4);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* The record says that it has no baton. It served all the same when it was seen last. */
@@ -290,120 +293,120 @@ TEST(who_was_seen_serving_is_not_out_by_the_record)
 {
     struct baton_error error;
 
-    story_begin(&s, 3);
+    fixture_begin(&s, 3);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.owner = 0;
     s.node[0].up = false;
-    story_set_serving(&s, 0, true);
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 3000);
+    fixture_set_running(&s, 0, true);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
     s.node[1].up = false;
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     s.node[0].up = true;
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert(!group_is_clear(&s.group->node[1]));
     ck_assert(group_is_clear(&s.group->node[2]));
     owner_fails("smtp failed 3/3: connection refused");
-    ck_assert_int_eq(story_propose(&s, 2, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_propose(&s, 2, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not confirmed stopped: ssh: no answer");
-    story_pass(&s, 20000);
-    ck_assert(story_stopped(&s, 2));
+    fixture_pass(&s, 20000);
+    ck_assert(fixture_stopped(&s, 2));
     s.two_served = 0; /* that is how it was found */
-    story_end(&s);
+    fixture_end(&s);
 }
 
-static void looked(int node, enum group_answer serving)
+static void status(int node, enum group_answer running)
 {
-    s.node[node].up = serving != GROUP_UNSURE;
+    s.node[node].up = running != GROUP_UNSURE;
     if (s.node[node].up) {
-        story_set_serving(&s, node, serving == GROUP_YES);
+        fixture_set_running(&s, node, running == GROUP_YES);
     }
-    story_check(&s, node);
+    fixture_check(&s, node);
 }
 
 TEST(an_interrupted_start_does_not_go_on_beside_who_was_seen_serving)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.owner = 0;
     s.memory.open.kind = GROUP_MOVE_FAILOVER;
     s.memory.open.target = 0;
     s.node[1].up = false;
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    looked(1, GROUP_YES);
-    looked(1, GROUP_UNSURE);
-    looked(0, GROUP_NO);
-    story_pass(&s, 30000);
-    ck_assert(story_stopped(&s, 0));
-    story_end(&s);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    status(1, GROUP_YES);
+    status(1, GROUP_UNSURE);
+    status(0, GROUP_NO);
+    fixture_pass(&s, 30000);
+    ck_assert(fixture_stopped(&s, 0));
+    fixture_end(&s);
 }
 
 TEST(two_serve_and_one_answers_after_the_settling_time_then_hold)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.rules.settle_ms = 300;
     s.look_ms = 4000;
-    story_boot(&s);
-    story_pass(&s, 1000);
-    looked(0, GROUP_YES);
-    story_pass(&s, 1000);
+    fixture_boot(&s);
+    fixture_pass(&s, 1000);
+    status(0, GROUP_YES);
+    fixture_pass(&s, 1000);
     ck_assert_int_eq(s.group->owner, GROUP_NOBODY);
-    looked(1, GROUP_YES);
+    status(1, GROUP_YES);
     ck_traced("[blocked] several servers run the service and no record says which may");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(who_has_not_answered_in_the_settling_time_is_named)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.look_ms = 30000;
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     ck_traced(
         "[blocked] server01 is not confirmed stopped: no answer yet. Is server01 off? Then: baton "
         "confirm-stopped mail server01");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(nobody_is_started_while_a_node_cannot_be_seen_and_nothing_is_recorded)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[1].up = false;
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
-    ck_assert(story_stopped(&s, 0));
+    ck_assert(fixture_stopped(&s, 0));
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, NULL, &error), BATON_INVALID);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, NULL, &error), BATON_INVALID);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is in the workshop", &error),
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is in the workshop", &error),
         BATON_OK);
-    story_pass(&s, 3000);
-    ck_assert(story_serves(&s, 0));
-    story_end(&s);
+    fixture_pass(&s, 3000);
+    ck_assert(fixture_serves(&s, 0));
+    fixture_end(&s);
 }
 
 TEST(a_recorded_owner_that_cannot_be_seen_keeps_the_baton)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.owner = 0;
     s.node[0].up = false;
-    story_boot(&s);
-    story_pass(&s, 12000);
+    fixture_boot(&s);
+    fixture_pass(&s, 12000);
     ck_traced("server01 Unknown → Degraded: the record names it");
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->epoch, 3);
-    ck_assert(story_stopped(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_stopped(&s, 1));
+    fixture_end(&s);
 }
 
 /* ---- failover ---- */
@@ -412,15 +415,16 @@ TEST(a_failover_stops_confirms_grants_starts_in_this_order)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.steps_in_trace = true;
     owner_fails("smtp failed 3/3: connection refused");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit for 6 s", &error), BATON_OK);
-    story_pass(&s, 2000);
-    story_expect(
+    ck_assert_int_eq(
+        fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy for 6 s", &error), BATON_OK);
+    fixture_pass(&s, 2000);
+    fixture_expect(
         &s, "server01 Active → Degraded: smtp failed 3/3: connection refused\n"
-            "server02 Standby → FailingOver: server01 unfit for 6 s\n"
-            "[failover] failover begins: server01 → server02: server01 unfit for 6 s\n"
+            "server02 Standby → FailingOver: server01 unhealthy for 6 s\n"
+            "[failover] failover begins: server01 → server02: server01 unhealthy for 6 s\n"
             "  stop address on server01\n"
             "  stop mail on server01\n"
             "  status on server01\n"
@@ -430,47 +434,47 @@ TEST(a_failover_stops_confirms_grants_starts_in_this_order)
             "  start address on server02\n"
             "server02 FailingOver → Active: failover done in 500 ms\n"
             "[completed] failover to server02 done in 500 ms, epoch 2\n");
-    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_stopped(&s, 0) && fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_dead_owner_is_never_assumed_dead)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].up = false; /* cut off; it may well serve on */
     owner_fails("ssh failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
     ck_traced(
         "[cancelled] failover to server02 cancelled: server01 is not confirmed stopped: ssh: no "
         "answer");
     ck_traced("Is server01 off? Then: baton confirm-stopped mail server01");
-    ck_assert(story_stopped(&s, 1));
+    ck_assert(fixture_stopped(&s, 1));
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->n_moves, 0); /* it came to nothing */
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server01 is not confirmed stopped: ssh: no answer");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_dead_owner_is_fenced_where_the_policy_says_so)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.n_fences = 1;
     s.steps_in_trace = true;
     s.node[0].up = false;
     owner_fails("ssh failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
-    story_expect_steps(
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
+    fixture_expect_steps(
         &s, "stop address 1, is it off power 1, status 2, fence power 1, start mail 2, start "
             "address 2");
-    ck_assert(story_serves(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 /* The first probe is a heartbeat that has failed. */
@@ -488,140 +492,145 @@ TEST(an_unfit_server_is_better_than_none)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_verdict(&s, 1, GROUP_NO, "imap failed");
+    fixture_normal(&s, 2);
+    fixture_verdict(&s, 1, GROUP_NO, "imap failed");
     s.node[0].up = false;
     owner_is_silent();
-    story_verdict(&s, 0, GROUP_NO, "smtp failed");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not fit: imap failed");
-    story_pass(&s, 30 * 1000);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
-    story_pass(&s, 10 * 1000);
-    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
-    story_end(&s);
+    fixture_verdict(&s, 0, GROUP_NO, "smtp failed");
+    ck_assert_int_eq(
+        fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_REFUSED);
+    ck_assert_str_eq(error.text, "server02 is not healthy: imap failed");
+    fixture_pass(&s, 30 * 1000);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_OK);
+    fixture_pass(&s, 10 * 1000);
+    ck_assert_msg(fixture_serves(&s, 1), "%s", s.trace);
+    fixture_end(&s);
 }
 
 TEST(a_server_in_maintenance_is_no_target)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_MAINTENANCE, 1, false, "new disks", &error), BATON_OK);
+        fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "new disks", &error), BATON_OK);
     ck_traced("server02 Standby → Degraded: maintenance by root: new disks");
-    s.group->rules.remedy[0].on_any = true;
-    ck_assert_int_eq(group_may_remedy(s.group, 1, 0, &error), BATON_REFUSED);
+    s.group->rules.remediation[0].on_any = true;
+    ck_assert_int_eq(group_may_remediation(s.group, 1, 0, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02: maintenance by root: new disks");
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_MAINTENANCE, GROUP_NOBODY, false, "x", &error), BATON_INVALID);
+        fixture_command(&s, GROUP_CMD_MAINTENANCE, GROUP_NOBODY, false, "x", &error),
+        BATON_INVALID);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_MAINTENANCE, 1, false, "again", &error), BATON_REFUSED);
+        fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "again", &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02 is in maintenance already: maintenance by root: new disks");
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_FAILOVER, 1, true, "all the same", &error), BATON_REFUSED);
+        fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "all the same", &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "server02: maintenance by root: new disks; when that is over: baton "
                     "maintenance mail server02 --end");
-    story_set_serving(&s, 0, false);
-    story_pass(&s, 300 * 1000);
-    ck_assert(story_stopped(&s, 1));
-    story_boot(&s);
-    story_pass(&s, 300 * 1000);
-    ck_assert(story_stopped(&s, 1));
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_OK);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_REFUSED);
+    fixture_set_running(&s, 0, false);
+    fixture_pass(&s, 300 * 1000);
+    ck_assert(fixture_stopped(&s, 1));
+    fixture_boot(&s);
+    fixture_pass(&s, 300 * 1000);
+    ck_assert(fixture_stopped(&s, 1));
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_OK);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_MAINTAINED, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not in maintenance");
-    story_pass(&s, 10 * 1000);
+    fixture_pass(&s, 10 * 1000);
     ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(maintenance_of_the_owner_begins_when_another_server_serves)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
+    fixture_normal(&s, 2);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
     ck_assert_str_eq(s.group->node[0].maintenance, "");
-    story_pass(&s, 5000);
-    ck_assert(story_serves(&s, 1));
+    fixture_pass(&s, 5000);
+    ck_assert(fixture_serves(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
-    story_order(&s, GROUP_CMD_MAINTENANCE, 1, false, "this one, too", &error);
-    ck_assert_str_eq(error.text, "no node is fit to take over");
+    fixture_command(&s, GROUP_CMD_MAINTENANCE, 1, false, "this one, too", &error);
+    ck_assert_str_eq(error.text, "no node is healthy to take over");
     ck_assert_str_eq(s.group->node[1].maintenance, "");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_maintenance_that_has_not_begun_can_be_ended)
 {
-    story_normal(&s, 2);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTAINED, 0, false, NULL, NULL), BATON_OK);
-    story_pass(&s, 30000);
-    ck_assert(story_serves(&s, 1));
+    fixture_normal(&s, 2);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_MAINTAINED, 0, false, NULL, NULL), BATON_OK);
+    fixture_pass(&s, 30000);
+    ck_assert(fixture_serves(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance, "");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_restart_in_the_move_does_not_forget_the_maintenance)
 {
-    story_normal(&s, 2);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
-    story_until(&s, s.memory.owner == 1);
-    story_boot(&s);
-    story_pass(&s, 30000);
-    ck_assert(story_serves(&s, 1));
+    fixture_normal(&s, 2);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", NULL), BATON_OK);
+    fixture_until(&s, s.memory.owner == 1);
+    fixture_boot(&s);
+    fixture_pass(&s, 30000);
+    ck_assert(fixture_serves(&s, 1));
     ck_assert_str_eq(s.group->node[0].maintenance, "maintenance by root: disks");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(maintenance_does_not_begin_where_no_other_server_takes_over)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[1].start_fails = true;
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
-    story_pass(&s, 20000);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_MAINTENANCE, 0, false, "disks", &error), BATON_OK);
+    fixture_pass(&s, 20000);
     ck_traced("[noted] the maintenance of server01 has not begun: no other server could take over");
     ck_assert_str_eq(s.group->node[0].maintenance, "");
-    ck_assert(story_serves(&s, 0));
-    story_end(&s);
+    ck_assert(fixture_serves(&s, 0));
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_is_silent_is_fenced_before_it_is_asked)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].up = false;
     owner_is_silent();
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
     ck_traced("  fence power on server01\n"
               "  grant epoch 2 to server02\n");
     ck_assert(strstr(s.trace, "stop address on server01") == NULL);
-    ck_assert(story_serves(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_silent_owner_that_answers_again_is_not_fenced)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].up = false;
     owner_is_silent();
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 500);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 500);
     s.node[0].up = true; /* half a second without packets */
-    story_pass(&s, 5000);
+    fixture_pass(&s, 5000);
     ck_traced("[cancelled] failover to server02 cancelled: server01 answers again");
-    ck_assert(!traced("fence power") && story_serves(&s, 0));
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    story_end(&s);
+    ck_assert(!traced("fence power") && fixture_serves(&s, 0));
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
+    fixture_end(&s);
 }
 
 /* Its disk hangs: the kernel answers pings, and nobody can log in. */
@@ -631,102 +640,102 @@ TEST(a_owner_that_answers_pings_only_is_fenced)
     struct baton_error error;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.n_fences = 1;
     s.group->rules.probe[0].answers = true;
     s.node[0].up = false;
     ev.u.observed.outcome = GROUP_OK;
     ev.u.observed.detail = "answered";
     owner_fails("imap failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
     for (i = 0; i < 150; i++) {
-        story_feed(&s, &ev, NULL);
-        story_pass(&s, 100);
+        fixture_feed(&s, &ev, NULL);
+        fixture_pass(&s, 100);
     }
-    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
-    story_end(&s);
+    ck_assert_msg(fixture_serves(&s, 1), "%s", s.trace);
+    fixture_end(&s);
 }
 
 TEST(a_fence_that_fails_confirms_nothing)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.n_fences = 1;
     s.node[0].up = false;
     s.node[0].fence_outcome = GROUP_UNKNOWN;
     owner_fails("ssh failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
     ck_traced("no fence worked: fence: power on server01: the power switch does not answer");
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert(story_stopped(&s, 1));
-    story_end(&s);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    ck_assert(fixture_stopped(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_status_does_not_make_up_for_a_failed_fence)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.n_fences = 1;
     s.node[0].stop_fails = true;
     s.node[0].fence_outcome = GROUP_FAIL;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_until(&s, s.group->operation.step.kind == GROUP_STEP_FENCE);
-    story_set_serving(&s, 0, false); /* it did it all the same */
-    story_pass(&s, 5000);
-    ck_assert(story_stopped(&s, 1));
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_until(&s, s.group->operation.step.kind == GROUP_STEP_FENCE);
+    fixture_set_running(&s, 0, false); /* it did it all the same */
+    fixture_pass(&s, 5000);
+    ck_assert(fixture_stopped(&s, 1));
     s.node[0].stop_fails = false;
-    story_pass(&s, 65000);
-    ck_assert(story_serves(&s, 0) != story_serves(&s, 1));
-    story_end(&s);
+    fixture_pass(&s, 65000);
+    ck_assert(fixture_serves(&s, 0) != fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_will_not_stop_is_fenced_not_trusted)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.n_fences = 1;
     s.node[0].stop_lies = true; /* says stopped, serves on */
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
-    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
-    story_end(&s);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
+    ck_assert(fixture_stopped(&s, 0) && fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(the_operator_vouches_for_a_node_that_is_switched_off)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].up = false;
     owner_fails("ssh failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
-    story_set_serving(&s, 0, false); /* now it really is off */
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
+    fixture_set_running(&s, 0, false); /* now it really is off */
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "plug pulled", &error), BATON_OK);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "plug pulled", &error), BATON_OK);
     ck_traced("server01 Degraded → Degraded: confirm-stopped by root: plug pulled");
-    story_pass(&s, 3000);
-    ck_assert(story_serves(&s, 1));
+    fixture_pass(&s, 3000);
+    ck_assert(fixture_serves(&s, 1));
     ck_traced("failover begins: nobody → server02");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_node_that_is_seen_serving_cannot_be_vouched_out)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "I think it's off", &error),
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "I think it's off", &error),
         BATON_REFUSED);
     ck_assert_str_eq(error.text, "server01 is seen serving: it is not out (it serves)");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
@@ -734,60 +743,60 @@ TEST(nor_one_that_answers_its_clients_while_nobody_can_log_in)
     struct group_event ev = {.kind = GROUP_EV_OBSERVED};
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[0].answers = s.group->rules.probe[0].own = true;
     s.node[0].up = false;
     ev.u.observed.outcome = GROUP_OK;
     ev.u.observed.detail = "220";
     for (int i = 0; i < 150; i++) {
-        story_pass(&s, 100);
-        story_feed(&s, &ev, NULL);
+        fixture_pass(&s, 100);
+        fixture_feed(&s, &ev, NULL);
     }
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "I can't log in", &error),
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "I can't log in", &error),
         BATON_REFUSED);
     ck_assert_ptr_nonnull(strstr(error.text, "the service still answers on server01"));
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(the_hold_ends_when_the_owner_can_be_seen_again)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].up = false;
     owner_fails("ssh failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
     s.node[0].up = true;
-    story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_OK);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_answers_and_did_not_stop_is_asked_again_after_a_minute)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].stop_fails = true; /* the line lost the command */
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
     s.node[0].stop_fails = false;
-    story_pass(&s, 50000);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
-    story_pass(&s, 10000);
+    fixture_pass(&s, 50000);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "again", &error), BATON_REFUSED);
+    fixture_pass(&s, 10000);
 
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error), BATON_OK);
-    story_pass(&s, 3000);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error), BATON_OK);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_comes_back_serving_is_asked_afresh)
@@ -795,127 +804,127 @@ TEST(a_owner_that_comes_back_serving_is_asked_afresh)
     struct group_health *smtp;
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     smtp = &s.group->node[0].health[0];
     smtp->status = smtp->last = GROUP_FAIL;
     s.node[0].up = false;
     owner_fails("smtp failed 3/3: no answer");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
     s.node[0].up = true; /* the link is mended: it had served all the time */
-    story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    fixture_pass(&s, 3000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_start_that_fails_is_stopped_and_another_server_is_started)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.steps_in_trace = true;
     s.node[1].start_fails = true;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 6000);
-    story_expect_steps(
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 6000);
+    fixture_expect_steps(
         &s, "stop address 1, stop mail 1, status 1, start mail 2, start mail 2, stop address 2, "
             "stop mail 2, status 2, start mail 1, start address 1");
     ck_traced("server02 FailingOver → Degraded: start mail on server02: it would not start");
-    ck_assert_msg(story_serves(&s, 0), "%s", s.trace);
-    story_end(&s);
+    ck_assert_msg(fixture_serves(&s, 0), "%s", s.trace);
+    fixture_end(&s);
 }
 
 TEST(a_start_that_fails_where_no_other_server_can_serve_is_tried_again)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     share_is_on(1);
     s.node[1].start_fails = true;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 3000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 3000);
     ck_traced("[failed] failover to server02 failed: start mail on server02: it would not start");
     s.node[1].start_fails = false;
-    story_pass(&s, 6000);
+    fixture_pass(&s, 6000);
     ck_traced("[remediation] restore on server02 begins");
-    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
-    story_end(&s);
+    ck_assert_msg(fixture_serves(&s, 1), "%s", s.trace);
+    fixture_end(&s);
 }
 
 TEST(where_no_server_is_fit_the_others_are_tried_too)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].start_fails = true;
-    story_set_serving(&s, 0, false);
+    fixture_set_running(&s, 0, false);
     owner_fails("smtp failed 3/3");
-    story_verdict(&s, 1, GROUP_NO, "the licence has ended");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
-    story_pass(&s, 60000);
-    ck_assert_msg(story_serves(&s, 1), "%s", s.trace);
-    story_end(&s);
+    fixture_verdict(&s, 1, GROUP_NO, "the licence has ended");
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
+    fixture_pass(&s, 60000);
+    ck_assert_msg(fixture_serves(&s, 1), "%s", s.trace);
+    fixture_end(&s);
 }
 
 TEST(a_node_whose_start_failed_rests_and_is_tried_again_by_itself)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     share_is_on(1);
     s.node[1].start_fails = true;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 6000);
-    story_verdict(&s, 1, GROUP_YES, "all well");
-    story_until(&s, s.group->move.kind == GROUP_MOVE_NONE);
-    ck_assert(story_stopped(&s, 1));
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 6000);
+    fixture_verdict(&s, 1, GROUP_YES, "all well");
+    fixture_until(&s, s.group->move.kind == GROUP_MOVE_NONE);
+    ck_assert(fixture_stopped(&s, 1));
     ck_assert_int_le(group_wake_ms(s.group), s.group->node[1].start_rest_ms);
     s.node[1].start_fails = false;
-    story_pass(&s, 25000);
+    fixture_pass(&s, 25000);
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_gt(s.group->node[1].start_fails, 0);
-    story_pass(&s, 60000); /* it has served for a minute */
+    fixture_pass(&s, 60000); /* it has served for a minute */
     ck_assert_int_eq(s.group->node[1].start_fails, 0);
     ck_assert_int_eq(group_start_rest_ms(1), 5000);
     ck_assert_int_eq(group_start_rest_ms(3), 20000);
     ck_assert_int_eq(group_start_rest_ms(32), 120000);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_target_that_cannot_be_asked_is_not_asked_to_start_again)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.steps_in_trace = true;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_until(&s, s.memory.epoch >= 2);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_until(&s, s.memory.epoch >= 2);
     s.node[1].up = false;
-    story_pass(&s, 6000);
-    ck_assert_int_eq(story_count(&s, "  start mail on server02\n"), 1);
+    fixture_pass(&s, 6000);
+    ck_assert_int_eq(fixture_count(&s, "  start mail on server02\n"), 1);
     ck_traced("server02 FailingOver → Degraded: start mail on server02");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_step_that_never_ends_is_ended_by_its_deadline)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     share_is_on(1);
     s.node[1].start_hangs = true;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 30000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 30000);
     ck_traced("start mail on server02: timed out after 10000 ms");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_late_end_of_a_step_is_dropped)
@@ -923,45 +932,46 @@ TEST(a_late_end_of_a_step_is_dropped)
     struct baton_error error;
     struct group_event late = {.kind = GROUP_EV_STEP_ENDED};
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 50);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 50);
     late.u.step_ended.ref = s.run.effect.u.run.ref;
     late.u.step_ended.outcome = GROUP_OK;
     late.u.step_ended.detail = "at last";
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     s.trace[0] = '\0';
-    story_feed(&s, &late, NULL);
-    story_expect(&s, "[stale] the late result of a step of epoch 1 was dropped: at last\n");
-    story_end(&s);
+    fixture_feed(&s, &late, NULL);
+    fixture_expect(&s, "[stale] the late result of a step of epoch 1 was dropped: at last\n");
+    fixture_end(&s);
 }
 
 TEST(a_healthy_owner_is_not_failed_over_from)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(
-        story_propose(&s, 1, FSM_PROMOTE, "a policy that always wants", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server01 is Active and fit: there is nothing to fail over from");
-    story_expect(&s, "");
-    story_end(&s);
+        fixture_propose(&s, 1, FSM_PROMOTE, "a policy that always wants", &error), BATON_REFUSED);
+    ck_assert_str_eq(
+        error.text, "server01 is Active and healthy: there is nothing to fail over from");
+    fixture_expect(&s, "");
+    fixture_end(&s);
 }
 
 TEST(an_unfit_or_unknown_node_is_not_promoted)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    story_verdict(&s, 1, GROUP_UNSURE, "clock unknown");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not known to be fit: clock unknown");
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not fit: share failed 3/3");
-    story_end(&s);
+    fixture_verdict(&s, 1, GROUP_UNSURE, "clock unknown");
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
+    ck_assert_str_eq(error.text, "server02 is not known to be healthy: clock unknown");
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
+    ck_assert_str_eq(error.text, "server02 is not healthy: share failed 3/3");
+    fixture_end(&s);
 }
 
 /* The owner serves, badly, and the policy would rather have it on the other server. */
@@ -970,11 +980,11 @@ static enum baton_err leave_owner(struct baton_error *error)
     int from = s.group->owner;
     enum baton_err err;
 
-    story_verdict(&s, 1 - from, GROUP_YES, "well");
-    story_pass(&s, 1000);
-    story_verdict(&s, from, GROUP_NO, "slow");
-    err = story_propose(&s, 1 - from, FSM_PROMOTE, "unfit", error);
-    story_pass(&s, err == BATON_OK ? 5000 : 0);
+    fixture_verdict(&s, 1 - from, GROUP_YES, "well");
+    fixture_pass(&s, 1000);
+    fixture_verdict(&s, from, GROUP_NO, "slow");
+    err = fixture_propose(&s, 1 - from, FSM_PROMOTE, "unhealthy", error);
+    fixture_pass(&s, err == BATON_OK ? 5000 : 0);
     return err;
 }
 
@@ -984,26 +994,26 @@ TEST(who_serves_is_kept_the_longer_the_more_often_it_was_moved)
     int64_t minutes = 1;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     for (i = 0; i < 3; i++) {
-        story_pass(&s, minutes * 60000 - 15000);
+        fixture_pass(&s, minutes * 60000 - 15000);
         ck_assert_int_eq(leave_owner(&error), BATON_REFUSED);
         ck_assert(
             strstr(error.text, "unplanned moves within a day the service stays on server") != NULL);
-        ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+        ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
         ck_assert_int_le(group_wake_ms(s.group), s.now_ms + 15000);
-        story_pass(&s, 15000);
+        fixture_pass(&s, 15000);
         ck_assert_int_eq(leave_owner(&error), BATON_OK);
         minutes *= 4;
     }
     ck_assert_int_eq(group_moves(s.group), 6);
     s.now_ms += GROUP_DAY_MS;
-    story_pass(&s, 50);
+    fixture_pass(&s, 50);
     ck_assert_int_eq(group_moves(s.group), 0);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
@@ -1011,21 +1021,22 @@ TEST(who_does_not_serve_is_left_at_once_however_often_it_was_moved)
     struct baton_error error;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[0].own = true;
     for (i = 0; i < 10; i++) {
         int from = s.group->owner;
 
-        story_verdict(&s, 1 - from, GROUP_YES, "well");
-        story_pass(&s, 61000); /* it has served for a minute, and what failed before is forgiven */
+        fixture_verdict(&s, 1 - from, GROUP_YES, "well");
+        fixture_pass(
+            &s, 61000); /* it has served for a minute, and what failed before is forgiven */
         s.group->node[from].health[0].status = GROUP_FAIL;
-        story_verdict(&s, from, GROUP_NO, "smtp failed 3/3");
-        ck_assert_int_eq(story_propose(&s, 1 - from, FSM_PROMOTE, "unfit", &error), BATON_OK);
-        story_pass(&s, 5000);
+        fixture_verdict(&s, from, GROUP_NO, "smtp failed 3/3");
+        ck_assert_int_eq(fixture_propose(&s, 1 - from, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
+        fixture_pass(&s, 5000);
         ck_assert_int_eq(s.group->owner, 1 - from);
         s.group->node[from].health[0].status = GROUP_OK;
     }
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* The probe is wrong, or the fault is the same on both: wherever the service is, it does not seem
@@ -1035,38 +1046,38 @@ TEST(where_the_next_server_does_no_better_it_is_moved_more_and_more_seldom)
     struct baton_error error;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[0].own = true;
     for (i = 0; i < 3600; i++) {
         int owner = s.group->owner;
 
         if (owner != GROUP_NOBODY && s.group->move.kind == GROUP_MOVE_NONE) {
             s.group->node[owner].health[0].status = GROUP_FAIL;
-            story_verdict(&s, 1 - owner, GROUP_YES, "well");
-            story_verdict(&s, owner, GROUP_NO, "smtp failed 3/3");
-            story_propose(&s, 1 - owner, FSM_PROMOTE, "unfit", &error);
+            fixture_verdict(&s, 1 - owner, GROUP_YES, "well");
+            fixture_verdict(&s, owner, GROUP_NO, "smtp failed 3/3");
+            fixture_propose(&s, 1 - owner, FSM_PROMOTE, "unhealthy", &error);
         }
-        story_pass(&s, 1000);
+        fixture_pass(&s, 1000);
     }
     ck_assert_int_ge(group_moves(s.group), 3);
     ck_assert_int_le(group_moves(s.group), 10);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(an_operator_lets_a_policy_move_it_again_at_once)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_REFUSED);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, "seen to", &error), BATON_OK);
+        fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, "seen to", &error), BATON_OK);
     ck_assert_int_eq(s.group->n_moves, 0);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* ---- failback and operator's moves ---- */
@@ -1075,13 +1086,13 @@ static void on_server02(void)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 3000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
-    story_verdict(&s, 0, GROUP_YES, "well again");
-    story_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_YES, "well again");
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[0].state, FSM_STANDBY);
     s.trace[0] = '\0';
 }
@@ -1092,11 +1103,12 @@ TEST(a_failback_asks_the_hooks_and_moves_in_order)
 
     on_server02();
     s.steps_in_trace = true;
-    ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "server01 fit for 600 s", &error), BATON_OK);
-    story_pass(&s, 3000);
-    story_expect(
-        &s, "server01 Standby → FailingBack: server01 fit for 600 s\n"
-            "[failback] failback begins: server02 → server01: server01 fit for 600 s\n"
+    ck_assert_int_eq(
+        fixture_propose(&s, 0, FSM_RECLAIM, "server01 healthy for 600 s", &error), BATON_OK);
+    fixture_pass(&s, 3000);
+    fixture_expect(
+        &s, "server01 Standby → FailingBack: server01 healthy for 600 s\n"
+            "[failback] failback begins: server02 → server01: server01 healthy for 600 s\n"
             "  ask on server01\n"
             "  stop address on server02\n"
             "  stop mail on server02\n"
@@ -1107,7 +1119,7 @@ TEST(a_failback_asks_the_hooks_and_moves_in_order)
             "  start address on server01\n"
             "server01 FailingBack → Active: failback done in 600 ms\n"
             "[completed] failback to server01 done in 600 ms, epoch 3\n");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
@@ -1116,19 +1128,19 @@ TEST(a_hook_vetoes_a_failback_before_anything_is_touched)
 
     on_server02();
     s.veto = true;
-    story_propose(&s, 0, FSM_RECLAIM, "server01 fit for 600 s", &error);
-    story_pass(&s, 1000);
+    fixture_propose(&s, 0, FSM_RECLAIM, "server01 healthy for 600 s", &error);
+    fixture_pass(&s, 1000);
     ck_traced("[cancelled] failback to server01 cancelled: vetoed by a before-move hook: backup is "
               "running");
     ck_traced("server01 FailingBack → Standby");
-    ck_assert(story_serves(&s, 1));
+    ck_assert(fixture_serves(&s, 1));
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
-    ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "the last planned move failed") != NULL);
     s.veto = false;
-    story_pass(&s, 60000);
-    ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_OK);
-    story_end(&s);
+    fixture_pass(&s, 60000);
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_RECLAIM, "again", &error), BATON_OK);
+    fixture_end(&s);
 }
 
 TEST(a_failback_whose_owner_will_not_stop_is_cancelled_and_the_owner_serves_on)
@@ -1137,12 +1149,12 @@ TEST(a_failback_whose_owner_will_not_stop_is_cancelled_and_the_owner_serves_on)
 
     on_server02();
     s.node[1].stop_lies = true;
-    story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error);
-    story_pass(&s, 5000);
+    fixture_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error);
+    fixture_pass(&s, 5000);
     ck_traced("failback to server01 cancelled: it serves");
-    ck_assert(story_stopped(&s, 0) && story_serves(&s, 1));
+    ck_assert(fixture_stopped(&s, 0) && fixture_serves(&s, 1));
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_a_cancelled_failback_stopped_is_started_again)
@@ -1150,104 +1162,108 @@ TEST(a_owner_that_a_cancelled_failback_stopped_is_started_again)
     struct baton_error error;
 
     on_server02();
-    story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error);
-    story_until(&s, !story_serves(&s, 1));
+    fixture_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error);
+    fixture_until(&s, !fixture_serves(&s, 1));
     s.node[0].up = false;
-    looked(0, GROUP_UNSURE);
-    story_pass(&s, 6000);
+    status(0, GROUP_UNSURE);
+    fixture_pass(&s, 6000);
     ck_traced("failback to server01 cancelled");
-    ck_assert(story_serves(&s, 1));
+    ck_assert(fixture_serves(&s, 1));
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->epoch, 2);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(nothing_is_stopped_for_a_failback_while_a_third_server_may_serve_unseen)
 {
     struct baton_error error;
 
-    story_normal(&s, 3);
+    fixture_normal(&s, 3);
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 3000);
-    story_verdict(&s, 0, GROUP_YES, "well again");
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_YES, "well again");
     s.group->node[2].belief = GROUP_MAY_RUN;
     s.node[2].up = false;
-    story_pass(&s, 3000);
-    ck_assert_int_eq(story_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error), BATON_REFUSED);
+    fixture_pass(&s, 3000);
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_RECLAIM, "server01 fit", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server03 is not confirmed stopped: ssh: no answer");
-    ck_assert(story_serves(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_less_preferred_node_takes_nothing_back)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_RECLAIM, "too eager", &error), BATON_REFUSED);
-    ck_assert(strstr(error.text, "it is preferred over the holder") != NULL);
-    story_end(&s);
+    fixture_normal(&s, 2);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_RECLAIM, "too eager", &error), BATON_REFUSED);
+    ck_assert(strstr(error.text, "it is preferred over the active node") != NULL);
+    fixture_end(&s);
 }
 
 TEST(an_operator_moves_a_healthy_service_and_back)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error), BATON_OK);
-    story_pass(&s, 3000);
+        fixture_command(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error),
+        BATON_OK);
+    fixture_pass(&s, 3000);
     ck_traced("server02 Standby → FailingOver: failover by root: maintenance");
     ck_traced("server01 Active → Standby: confirmed stopped");
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->n_moves, 0);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_OK);
-    story_pass(&s, 3000);
+        fixture_command(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_OK);
+    fixture_pass(&s, 3000);
     ck_traced("server01 Standby → FailingBack: failback by root");
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server01 is the preferred fit node and owns the group already");
-    story_end(&s);
+        fixture_command(&s, GROUP_CMD_FAILBACK, GROUP_NOBODY, false, NULL, &error), BATON_REFUSED);
+    ck_assert_str_eq(
+        error.text, "server01 is the preferred healthy node and owns the group already");
+    fixture_end(&s);
 }
 
 TEST(an_operator_forces_a_move_to_an_unfit_node_only_with_a_reason)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
+    fixture_normal(&s, 2);
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text, "server02 is not fit: share failed 3/3. --force moves there all the same, with "
-                    "a --reason");
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, NULL, &error), BATON_INVALID);
+        error.text,
+        "server02 is not healthy: share failed 3/3. --force moves there all the same, with "
+        "a --reason");
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, NULL, &error), BATON_INVALID);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error), BATON_OK);
-    story_pass(&s, 3000);
+        fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error),
+        BATON_OK);
+    fixture_pass(&s, 3000);
     ck_traced("server02 Degraded → FailingOver: failover by root: the share check is wrong");
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(an_operator_forces_a_move_to_a_node_that_is_not_judged_yet)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
-    story_set_serving(&s, 0, true);
+    fixture_begin(&s, 2);
+    fixture_set_running(&s, 0, true);
     s.node[1].verdict = GROUP_UNSURE;
     s.node[1].verdict_why = "smtp is unknown";
-    story_boot(&s);
-    story_pass(&s, 3000);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[1].state, FSM_UNKNOWN);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, "now", &error), BATON_OK);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "now", &error), BATON_OK);
     ck_traced("server02 Unknown → FailingOver: failover by root: now");
-    story_pass(&s, 3000);
-    ck_assert(story_serves(&s, 1));
-    story_end(&s);
+    fixture_pass(&s, 3000);
+    ck_assert(fixture_serves(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
@@ -1256,12 +1272,12 @@ TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
     struct group_event ev;
     struct group_health *queue;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.step_ms = 400;
     queue = &s.group->node[1].health[1];
-    story_order(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error);
+    fixture_command(&s, GROUP_CMD_FAILOVER, GROUP_NOBODY, false, "maintenance", &error);
     for (int i = 0; i < 100 && s.group->owner != 1; i++) {
-        story_pass(&s, 100);
+        fixture_pass(&s, 100);
     }
     ck_assert_int_eq(s.group->node[1].state, FSM_FAILING_OVER);
     ev = (struct group_event){.kind = GROUP_EV_OBSERVED, .now_ms = s.now_ms};
@@ -1269,41 +1285,43 @@ TEST(probes_that_fail_while_a_service_is_started_say_nothing_of_it)
     ev.u.observed.probe = 1;
     ev.u.observed.outcome = GROUP_FAIL;
     ev.u.observed.detail = "connection refused";
-    ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_OK);
+    ck_assert_int_eq(fixture_feed(&s, &ev, &error), BATON_OK);
     ck_assert_int_eq(queue->status, GROUP_FAIL);
-    story_verdict(&s, 1, GROUP_NO, "queue failed 1/1");
-    story_pass(&s, 5000);
+    fixture_verdict(&s, 1, GROUP_NO, "queue failed 1/1");
+    fixture_pass(&s, 5000);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
     ck_assert_int_eq(queue->status, GROUP_UNKNOWN);
     ck_assert_int_eq(s.group->node[1].verdict, GROUP_UNSURE);
-    story_verdict(&s, 1, GROUP_NO, "queue failed 1/1"); /* after it is another matter */
+    fixture_verdict(&s, 1, GROUP_NO, "queue failed 1/1"); /* after it is another matter */
     ck_traced("server02 Active → Degraded: queue failed 1/1");
-    story_end(&s);
+    fixture_end(&s);
 }
 
-/* As of a cold standby whose smtp is asked all the time: it is fit, for it need not answer yet. */
+/* As of a cold standby whose smtp is asked all the time: it is healthy, for it need not answer yet.
+ */
 TEST(what_had_failed_on_a_standby_says_nothing_once_it_was_started)
 {
     struct baton_error error;
     struct group_health *smtp;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.step_ms = 400;
     smtp = &s.group->node[1].health[0];
     smtp->status = smtp->last = GROUP_FAIL;
     owner_fails("smtp failed 3/3: connection refused");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit for 6 s", &error), BATON_OK);
+    ck_assert_int_eq(
+        fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy for 6 s", &error), BATON_OK);
     for (int i = 0; i < 100 && s.group->owner != 1; i++) {
-        story_pass(&s, 100);
+        fixture_pass(&s, 100);
     }
-    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3"); /* an owner must answer */
-    story_pass(&s, 5000);
+    fixture_verdict(&s, 1, GROUP_NO, "smtp failed 3/3"); /* an owner must answer */
+    fixture_pass(&s, 5000);
     ck_traced("server02 FailingOver → Active: failover done");
     ck_assert_msg(!traced("server02 Active → Degraded"), "%s", s.trace);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
     ck_assert_int_eq(s.group->node[1].verdict, GROUP_UNSURE);
-    ck_assert_str_eq(s.group->node[1].fit_why, "just started");
-    story_end(&s);
+    ck_assert_str_eq(s.group->node[1].health_why, "just started");
+    fixture_end(&s);
 }
 
 TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
@@ -1311,21 +1329,22 @@ TEST(what_fails_for_every_node_while_a_service_is_started_is_news)
     struct baton_error error;
     struct group_health *share;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.step_ms = 400;
     share = &s.group->node[1].health[0];
     owner_fails("smtp failed 3/3: connection refused");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "server01 unfit for 6 s", &error), BATON_OK);
+    ck_assert_int_eq(
+        fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy for 6 s", &error), BATON_OK);
     for (int i = 0; i < 100 && s.group->owner != 1; i++) {
-        story_pass(&s, 100);
+        fixture_pass(&s, 100);
     }
-    story_pass(&s, 50);
+    fixture_pass(&s, 50);
     share->status = share->last = GROUP_FAIL;
     share->since_ms = s.now_ms;
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    story_pass(&s, 5000);
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    fixture_pass(&s, 5000);
     ck_traced("server02 Active → Degraded: share failed 3/3");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(what_had_failed_where_an_operator_moves_by_force_is_not_forgotten)
@@ -1333,17 +1352,17 @@ TEST(what_had_failed_where_an_operator_moves_by_force_is_not_forgotten)
     struct baton_error error;
     struct group_health *smtp;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     smtp = &s.group->node[1].health[0];
     smtp->status = smtp->last = GROUP_FAIL;
-    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
-    story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
-    story_pass(&s, 3000);
+    fixture_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
+    fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
     ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
     ck_assert_int_eq(s.group->forced, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(what_was_chosen_by_force_stays_until_more_fails_there)
@@ -1351,23 +1370,24 @@ TEST(what_was_chosen_by_force_stays_until_more_fails_there)
     struct baton_error error;
     struct group_health *smtp;
 
-    story_normal(&s, 2);
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error);
-    story_pass(&s, 3000);
+    fixture_normal(&s, 2);
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
     ck_assert_int_eq(
-        story_propose(&s, 0, FSM_PROMOTE, "server02 unfit for 120 s", &error), BATON_REFUSED);
+        fixture_propose(&s, 0, FSM_PROMOTE, "server02 unhealthy for 120 s", &error), BATON_REFUSED);
     ck_assert_str_eq(
-        error.text, "server02 was chosen by force and serves: it stays until it is fit, something "
-                    "else fails there, or an operator moves it");
+        error.text,
+        "server02 was chosen by force and serves: it stays until it is healthy, something "
+        "else fails there, or an operator moves it");
     smtp = &s.group->node[1].health[0];
     smtp->status = smtp->last = GROUP_FAIL; /* this had not failed then */
-    ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "smtp failed", &error), BATON_OK);
-    story_pass(&s, 3000);
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "smtp failed", &error), BATON_OK);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->forced, GROUP_NOBODY);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* server02, where the probe "smtp" has failed. */
@@ -1375,11 +1395,11 @@ static void choose_by_force(void)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->node[1].health[0].status = s.group->node[1].health[0].last = GROUP_FAIL;
-    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
-    story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
-    story_pass(&s, 3000);
+    fixture_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
+    fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the check is wrong", &error);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
 }
 
@@ -1390,35 +1410,35 @@ static void ck_stays(void)
 
     s.group->node[1].health[0].status = s.group->node[1].health[0].last = GROUP_FAIL;
     queue->status = queue->last = GROUP_OK;
-    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
-    ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
+    fixture_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
     ck_assert_msg(strstr(error.text, "chosen by force") != NULL, "%s", error.text);
     queue->status = queue->last = GROUP_FAIL; /* this had not failed then */
-    story_pass(&s, 2000);
-    ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit", &error), BATON_OK);
-    story_end(&s);
+    fixture_pass(&s, 2000);
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
+    fixture_end(&s);
 }
 
 TEST(what_was_chosen_by_force_stays_after_a_restart)
 {
     choose_by_force();
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     ck_stays();
 }
 
 TEST(a_second_forced_move_tolerates_only_what_had_failed_by_then)
 {
     choose_by_force();
-    story_boot(&s);
-    story_pass(&s, 3000);
-    story_verdict(&s, 0, GROUP_NO, "share failed 3/3");
-    story_order(&s, GROUP_CMD_FAILOVER, 0, true, "the check is wrong", NULL);
-    story_pass(&s, 3000);
-    story_verdict(&s, 1, GROUP_YES, "well");
-    story_observe(&s, 0, 1, GROUP_FAIL, 1);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL), BATON_OK);
-    story_end(&s);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_NO, "share failed 3/3");
+    fixture_command(&s, GROUP_CMD_FAILOVER, 0, true, "the check is wrong", NULL);
+    fixture_pass(&s, 3000);
+    fixture_verdict(&s, 1, GROUP_YES, "well");
+    fixture_observe(&s, 0, 1, GROUP_FAIL, 1);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL), BATON_OK);
+    fixture_end(&s);
 }
 
 TEST(what_was_chosen_by_force_stays_after_a_reload)
@@ -1431,7 +1451,7 @@ TEST(what_was_chosen_by_force_stays_after_a_reload)
     memmove(&rules.probe[1], &rules.probe[0], 2 * sizeof rules.probe[0]);
     snprintf(rules.probe[0].name, sizeof rules.probe[0].name, "clock");
     ck_assert_int_eq(group_set_rules(s.group, &rules, NULL), BATON_OK);
-    ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit", NULL), BATON_REFUSED);
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL), BATON_REFUSED);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
     ck_stays();
 }
@@ -1439,9 +1459,9 @@ TEST(what_was_chosen_by_force_stays_after_a_reload)
 TEST(what_was_chosen_by_force_stays_after_a_pause)
 {
     choose_by_force();
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
-    story_pass(&s, 5000);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
+    fixture_pass(&s, 5000);
     ck_stays();
 }
 
@@ -1449,35 +1469,37 @@ TEST(what_was_chosen_by_force_is_like_any_other_once_it_is_fit)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    story_order(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error);
-    story_pass(&s, 3000);
-    story_verdict(&s, 1, GROUP_YES, "well");
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
-    ck_assert_int_eq(story_propose(&s, 0, FSM_PROMOTE, "unfit again", &error), BATON_OK);
+    fixture_normal(&s, 2);
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "the share check is wrong", &error);
+    fixture_pass(&s, 3000);
+    fixture_verdict(&s, 1, GROUP_YES, "well");
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    ck_assert_int_eq(fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy again", &error), BATON_OK);
     ck_assert(!s.memory.forced);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_node_that_can_not_be_reached_takes_nothing_not_even_by_force)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.epoch = 3;
     s.memory.owner = 0;
-    story_set_serving(&s, 0, true);
+    fixture_set_running(&s, 0, true);
     s.node[1].up = false; /* its probes are fine, but ssh is down from the start */
-    story_boot(&s);
-    story_pass(&s, 12000);
+    fixture_boot(&s);
+    fixture_pass(&s, 12000);
     ck_assert_int_eq(s.group->node[1].state, FSM_UNKNOWN);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 can't be reached: ssh: no answer");
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, true, "I know", &error), BATON_REFUSED);
-    ck_assert(story_serves(&s, 0));
-    story_end(&s);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_FAILOVER, 1, true, "I know", &error), BATON_REFUSED);
+    ck_assert(fixture_serves(&s, 0));
+    fixture_end(&s);
 }
 
 /* ---- pause ---- */
@@ -1487,47 +1509,48 @@ TEST_EACH(a_reason_that_is_cut_ends_with_a_whole_letter, 2)
     char reason[GROUP_TEXT_MAX * 2] = "x", whole[GROUP_TEXT_MAX];
     struct baton_error error;
 
-    story_begin(&s, 2);
-    story_boot(&s);
+    fixture_begin(&s, 2);
+    fixture_boot(&s);
     for (size_t i = 1; i + 2 < sizeof reason; i += 2) {
         strcpy(reason + i, "ä");
     }
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, reason + _i, &error), BATON_OK);
+        fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, reason + _i, &error), BATON_OK);
     strcpy(whole, s.group->paused_why);
     text_mend(whole);
     ck_assert_str_eq(s.group->paused_why, whole);
     ck_assert_uint_ge(strlen(whole), GROUP_TEXT_MAX - 2);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_paused_group_observes_and_makes_no_move)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "patch day", &error), BATON_OK);
+        fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "patch day", &error), BATON_OK);
     owner_fails("smtp failed 3/3");
     ck_traced("server01 Active → Degraded: smtp failed 3/3");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "the group is paused: pause by root: patch day");
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
-    story_set_serving(&s, 0, false); /* by hand */
-    story_pass(&s, 20000);
-    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
-    story_end(&s);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
+    fixture_set_running(&s, 0, false); /* by hand */
+    fixture_pass(&s, 20000);
+    ck_assert(fixture_stopped(&s, 0) && fixture_stopped(&s, 1));
+    fixture_end(&s);
 }
 
 static void move_by_hand_in_a_pause(void)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    story_set_serving(&s, 0, false);
-    story_set_serving(&s, 1, true); /* moved by hand */
-    story_pass(&s, 10000);
+    fixture_normal(&s, 2);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
+    fixture_set_running(&s, 0, false);
+    fixture_set_running(&s, 1, true); /* moved by hand */
+    fixture_pass(&s, 10000);
     ck_traced("[unexpected-instance] server02 runs an unexpected instance: paused");
 }
 
@@ -1536,14 +1559,14 @@ TEST(after_a_pause_the_group_is_looked_at_afresh)
     struct baton_error error;
 
     move_by_hand_in_a_pause();
-    ck_assert_msg(story_serves(&s, 1), "what the operator started was stopped");
+    ck_assert_msg(fixture_serves(&s, 1), "what the operator started was stopped");
     s.trace[0] = '\0';
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 5000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 5000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->epoch, 2);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(after_a_pause_who_was_seen_serving_last_is_the_owner_though_it_is_out_of_sight)
@@ -1552,42 +1575,42 @@ TEST(after_a_pause_who_was_seen_serving_last_is_the_owner_though_it_is_out_of_si
 
     move_by_hand_in_a_pause();
     s.node[1].up = false; /* the line to it breaks */
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 60000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 60000);
     ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
-    ck_assert(story_stopped(&s, 0));
+    ck_assert(fixture_stopped(&s, 0));
     s.node[1].up = true;
-    story_pass(&s, 5000);
+    fixture_pass(&s, 5000);
     ck_assert_int_eq(s.group->owner, 1);
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(after_a_pause_nobody_is_started_beside_one_that_cannot_be_seen)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    story_set_serving(&s, 0, false);
+    fixture_normal(&s, 2);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
+    fixture_set_running(&s, 0, false);
     s.node[1].up = false; /* its login does not work any more */
-    story_pass(&s, 5000);
-    story_set_serving(&s, 1, true); /* moved by hand */
-    story_pass(&s, 5000);
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 60000);
+    fixture_pass(&s, 5000);
+    fixture_set_running(&s, 1, true); /* moved by hand */
+    fixture_pass(&s, 5000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 60000);
     ck_traced("[blocked] server02 is not confirmed stopped: ssh: no answer");
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert(story_stopped(&s, 0));
-    story_boot(&s); /* which changes nothing of that */
-    story_pass(&s, 60000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert(story_stopped(&s, 0));
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    ck_assert(fixture_stopped(&s, 0));
+    fixture_boot(&s); /* which changes nothing of that */
+    fixture_pass(&s, 60000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    ck_assert(fixture_stopped(&s, 0));
     s.node[1].up = true;
-    story_pass(&s, 5000);
+    fixture_pass(&s, 5000);
     ck_traced("server02 Unknown → Active: only this server runs the service");
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    story_end(&s);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
+    fixture_end(&s);
 }
 
 TEST(after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to)
@@ -1596,171 +1619,172 @@ TEST(after_a_pause_with_neither_in_sight_it_stays_where_it_was_moved_to)
 
     move_by_hand_in_a_pause();
     s.node[0].up = s.node[1].up = false;
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 30000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 30000);
     s.node[1].up = true;
-    story_pass(&s, 10000);
-    ck_assert(story_serves(&s, 1));
+    fixture_pass(&s, 10000);
+    ck_assert(fixture_serves(&s, 1));
     s.node[0].up = true;
-    story_pass(&s, 10000);
-    ck_assert(story_serves(&s, 1) && story_stopped(&s, 0));
+    fixture_pass(&s, 10000);
+    ck_assert(fixture_serves(&s, 1) && fixture_stopped(&s, 0));
     ck_assert_int_eq(s.group->node[1].state, FSM_ACTIVE);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST_EACH(after_a_pause_who_was_fenced_or_confirmed_out_before_did_not_serve_last, 2)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[0].up = false;
-    story_set_serving(&s, 0, false); /* it dies */
+    fixture_set_running(&s, 0, false); /* it dies */
     owner_fails("ssh failed 3/3");
-    story_pass(&s, 5000);
+    fixture_pass(&s, 5000);
     if (_i == 0) {
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "pulled the plug", &error);
     } else {
         s.group->rules.n_fences = 1;
     }
-    story_propose(&s, 1, FSM_PROMOTE, "server01 unfit", &error);
-    story_pass(&s, 5000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "server01 unhealthy", &error);
+    fixture_pass(&s, 5000);
     ck_assert_int_eq(s.group->owner, 1);
     s.group->rules.n_fences = 0;
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    story_set_serving(&s, 1, false);
-    story_pass(&s, 5000);
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 30000);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
+    fixture_set_running(&s, 1, false);
+    fixture_pass(&s, 5000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 30000);
     ck_assert_int_ne(s.group->owner, 0);
     ck_traced("[blocked] server01 is not confirmed stopped");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_move_that_is_cancelled_in_a_pause_gives_the_service_back)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error);
-    story_pass(&s, 150); /* a part is stopped */
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "wait", &error);
+    fixture_normal(&s, 2);
+    fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error);
+    fixture_pass(&s, 150); /* a part is stopped */
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "wait", &error);
     s.node[0].answer_lost = true;
-    story_pass(&s, 1000);
+    fixture_pass(&s, 1000);
     ck_traced("[cancelled]");
-    ck_assert(!story_serves(&s, 0));
+    ck_assert(!fixture_serves(&s, 0));
     s.node[0].answer_lost = false;
-    story_pass(&s, 15000);
-    ck_assert_msg(story_serves(&s, 0), "%s", s.trace);
-    story_set_serving(&s, 0, false); /* by hand */
-    story_pass(&s, 60000);
-    ck_assert(story_stopped(&s, 0));
-    story_end(&s);
+    fixture_pass(&s, 15000);
+    ck_assert_msg(fixture_serves(&s, 0), "%s", s.trace);
+    fixture_set_running(&s, 0, false); /* by hand */
+    fixture_pass(&s, 60000);
+    ck_assert(fixture_stopped(&s, 0));
+    fixture_end(&s);
 }
 
 TEST(a_pause_survives_a_restart)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "patch day", &error);
-    story_set_serving(&s, 0, false);
-    story_boot(&s);
-    story_pass(&s, 30000);
+    fixture_normal(&s, 2);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "patch day", &error);
+    fixture_set_running(&s, 0, false);
+    fixture_boot(&s);
+    fixture_pass(&s, 30000);
     ck_assert(s.group->paused);
-    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_stopped(&s, 0) && fixture_stopped(&s, 1));
+    fixture_end(&s);
 }
 
 /* ---- rogues and an owner that does not serve ---- */
 
 TEST(a_rogue_is_stopped_at_once_whatever_the_policy_says)
 {
-    story_normal(&s, 2);
-    story_set_serving(&s, 1, true); /* somebody started it by hand */
+    fixture_normal(&s, 2);
+    fixture_set_running(&s, 1, true); /* somebody started it by hand */
     s.steps_in_trace = true;
-    story_pass(&s, 4000);
-    ck_assert_int_eq(story_count(&s, "[unexpected-instance] server02"), 1);
-    story_expect_steps(&s, "stop address 2, stop mail 2, status 2");
-    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
+    fixture_pass(&s, 4000);
+    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance] server02"), 1);
+    fixture_expect_steps(&s, "stop address 2, stop mail 2, status 2");
+    ck_assert(fixture_serves(&s, 0) && fixture_stopped(&s, 1));
     s.two_served = 0; /* until Baton saw it */
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_rogue_that_comes_back_is_stopped_at_once_again)
 {
-    story_normal(&s, 2);
-    story_set_serving(&s, 1, true);
-    story_pass(&s, 4000);
-    ck_assert(story_stopped(&s, 1));
-    story_set_serving(&s, 1, true); /* another program starts it again and again */
-    story_pass(&s, 3000);
-    ck_assert(story_stopped(&s, 1));
+    fixture_normal(&s, 2);
+    fixture_set_running(&s, 1, true);
+    fixture_pass(&s, 4000);
+    ck_assert(fixture_stopped(&s, 1));
+    fixture_set_running(&s, 1, true); /* another program starts it again and again */
+    fixture_pass(&s, 3000);
+    ck_assert(fixture_stopped(&s, 1));
     s.two_served = 0;
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(in_a_pause_a_rogue_is_stopped_only_where_the_owner_serves_too)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_order(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
-    story_set_serving(&s, 1, true); /* a mistake: server01 still serves */
-    story_pass(&s, 4000);
-    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
+    fixture_normal(&s, 2);
+    fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "by hand", &error);
+    fixture_set_running(&s, 1, true); /* a mistake: server01 still serves */
+    fixture_pass(&s, 4000);
+    ck_assert(fixture_serves(&s, 0) && fixture_stopped(&s, 1));
     s.two_served = 0;
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_rogue_that_cannot_be_stopped_is_an_alert_and_a_hold)
 {
-    story_normal(&s, 2);
-    story_set_serving(&s, 1, true);
+    fixture_normal(&s, 2);
+    fixture_set_running(&s, 1, true);
     s.node[1].stop_lies = true;
-    story_pass(&s, 6000);
+    fixture_pass(&s, 6000);
     ck_traced("[blocked] server02 is not confirmed stopped: it serves. Baton keeps trying");
     s.two_served = 0;
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_does_not_serve_is_started_again_where_it_is)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.steps_in_trace = true;
-    story_set_serving(&s, 0, false); /* somebody removed the address */
-    story_pass(&s, 8000);
-    story_expect(
+    fixture_set_running(&s, 0, false); /* somebody removed the address */
+    fixture_pass(&s, 8000);
+    fixture_expect(
         &s, "server01 Active → Degraded: it owns the group but does not serve: it is stopped\n"
             "[remediation] restore on server01 begins: server01 does not serve: it is stopped\n"
             "  start mail on server01\n"
             "  start address on server01\n"
             "[remediation] server01: restore done in 200 ms\n"
             "server01 Degraded → Active: all well\n");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_that_was_restored_is_fit_at_once_and_not_failed_over_from)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_set_serving(&s, 0, false); /* somebody removed the address */
-    story_until(&s, s.group->move.kind == GROUP_MOVE_RESTORE);
-    story_until(&s, s.group->move.kind != GROUP_MOVE_RESTORE);
+    fixture_normal(&s, 2);
+    fixture_set_running(&s, 0, false); /* somebody removed the address */
+    fixture_until(&s, s.group->move.kind == GROUP_MOVE_RESTORE);
+    fixture_until(&s, s.group->move.kind != GROUP_MOVE_RESTORE);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit for 0 s", &error), BATON_REFUSED);
-    story_end(&s);
+    ck_assert_int_eq(
+        fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy for 0 s", &error), BATON_REFUSED);
+    fixture_end(&s);
 }
 
 TEST(where_a_restore_fails_the_next_server_is_started)
 {
-    story_normal(&s, 2);
-    story_set_serving(&s, 0, false);
+    fixture_normal(&s, 2);
+    fixture_set_running(&s, 0, false);
     s.node[0].start_fails = true;
-    story_pass(&s, 15000);
+    fixture_pass(&s, 15000);
     ck_traced("restore failed");
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* A fault that is the same on all servers: whoever can start first is found, however long it
@@ -1770,75 +1794,77 @@ TEST(while_nobody_can_start_it_all_are_tried_again_and_again)
     int minutes;
 
     for (minutes = 1; minutes < 100; minutes *= 7) {
-        story_normal(&s, 3);
-        story_set_serving(&s, 0, false);
+        fixture_normal(&s, 3);
+        fixture_set_running(&s, 0, false);
         s.node[0].start_fails = s.node[1].start_fails = s.node[2].start_fails = true;
-        story_pass(&s, minutes * 60000);
-        ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+        fixture_pass(&s, minutes * 60000);
+        ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
         s.node[2].start_fails = false;
-        story_pass(&s, 125000);
-        ck_assert_msg(story_serves(&s, 2), "%s", s.trace);
-        story_end(&s);
+        fixture_pass(&s, 125000);
+        ck_assert_msg(fixture_serves(&s, 2), "%s", s.trace);
+        fixture_end(&s);
     }
 }
 
-TEST(a_remedy_is_tried_so_often_and_no_more)
+TEST(a_remediation_is_tried_so_often_and_no_more)
 {
-    struct group_event ev = {.kind = GROUP_EV_REMEDY};
+    struct group_event ev = {.kind = GROUP_EV_REMEDIATION};
     struct baton_error error;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
     for (i = 0; i < 2; i++) {
-        ev.u.remedy.node = ev.u.remedy.remedy = 0;
-        ev.u.remedy.why = "smtp failed";
-        ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_OK);
-        ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
+        ev.u.remediation.node = ev.u.remediation.remediation = 0;
+        ev.u.remediation.why = "smtp failed";
+        ck_assert_int_eq(fixture_feed(&s, &ev, &error), BATON_OK);
+        ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
         ck_assert_str_eq(error.text, "the operation \"repair\" on server01 is under way");
-        story_pass(&s, 1000);
+        fixture_pass(&s, 1000);
     }
-    ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_feed(&s, &ev, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "restart was tried 2 times on server01 within 60 s");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
-    story_end(&s);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
+    fixture_end(&s);
 }
 
 TEST(nothing_is_restarted_in_place_while_another_server_may_serve_unseen)
 {
-    struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
+    struct group_event remediation = {
+        .kind = GROUP_EV_REMEDIATION, .u.remediation.why = "smtp failed"};
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_set_serving(&s, 1, true);
+    fixture_normal(&s, 2);
+    fixture_set_running(&s, 1, true);
     s.node[1].stop_fails = true;
-    story_pass(&s, 9000);
+    fixture_pass(&s, 9000);
     s.node[1].up = false;
-    story_pass(&s, 9000);
-    story_set_serving(&s, 0, false);
-    story_pass(&s, 2000);
+    fixture_pass(&s, 9000);
+    fixture_set_running(&s, 0, false);
+    fixture_pass(&s, 2000);
     owner_fails("smtp failed 3/3");
-    ck_assert_int_eq(story_feed(&s, &remedy, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_feed(&s, &remediation, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text, "an unreachable server may run the service; it must answer again, or you "
                     "confirm it stopped");
     s.two_served = 0; /* that was done by hand */
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(each_step_is_recorded_with_the_row_that_ordered_it)
 {
-    struct group_event remedy = {.kind = GROUP_EV_REMEDY, .u.remedy.why = "smtp failed"};
+    struct group_event remediation = {
+        .kind = GROUP_EV_REMEDIATION, .u.remediation.why = "smtp failed"};
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    ck_assert_int_eq(story_feed(&s, &remedy, NULL), BATON_OK);
+    ck_assert_int_eq(fixture_feed(&s, &remediation, NULL), BATON_OK);
     ck_assert_int_eq(group_decision(s.group)->id, 42);
-    story_pass(&s, 1000);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL), BATON_OK);
-    story_pass(&s, 2000);
+    fixture_pass(&s, 1000);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL), BATON_OK);
+    fixture_pass(&s, 2000);
     ck_assert_str_eq(s.rows, " 42 46 46 46 80 80 80");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* ---- probes ---- */
@@ -1847,76 +1873,76 @@ TEST(what_had_failed_before_a_restore_says_nothing_after_it)
 {
     const struct group_node *n;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     n = &s.group->node[0];
-    story_observe(&s, 0, 0, GROUP_FAIL, s.rules.probe[0].fall);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, s.rules.probe[0].fall);
     ck_assert_int_eq(n->health[0].status, GROUP_FAIL);
     owner_fails("smtp failed 3/3");
-    story_set_serving(&s, 0, false);
-    story_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
-    story_pass(&s, 35000);
-    ck_assert(story_serves(&s, 0));
+    fixture_set_running(&s, 0, false);
+    fixture_verdict(&s, 1, GROUP_NO, "smtp failed 3/3");
+    fixture_pass(&s, 35000);
+    ck_assert(fixture_serves(&s, 0));
     ck_assert_int_eq(n->health[0].status, GROUP_UNKNOWN);
-    ck_assert_int_eq(n->fit, GROUP_UNSURE);
-    story_end(&s);
+    ck_assert_int_eq(n->healthy, GROUP_UNSURE);
+    fixture_end(&s);
 }
 
 TEST(rise_and_fall_count_runs_and_unknown_is_not_failed)
 {
     const struct group_health *smtp;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     smtp = &s.group->node[0].health[0];
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    story_observe(&s, 0, 0, GROUP_OK, 1);
+    fixture_observe(&s, 0, 0, GROUP_OK, 1);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    story_observe(&s, 0, 0, GROUP_OK, 1);
+    fixture_observe(&s, 0, 0, GROUP_OK, 1);
     ck_assert_int_eq(smtp->status, GROUP_OK);
-    story_observe(&s, 0, 0, GROUP_FAIL, 2);
-    story_observe(&s, 0, 0, GROUP_UNKNOWN, 1); /* breaks the run */
-    story_observe(&s, 0, 0, GROUP_FAIL, 2);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 2);
+    fixture_observe(&s, 0, 0, GROUP_UNKNOWN, 1); /* breaks the run */
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 2);
     ck_assert_int_eq(smtp->status, GROUP_OK);
-    story_observe(&s, 0, 0, GROUP_FAIL, 1);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 1);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
-    story_observe(&s, 0, 0, GROUP_UNKNOWN, 2);
+    fixture_observe(&s, 0, 0, GROUP_UNKNOWN, 2);
     ck_assert_int_eq(smtp->status, GROUP_FAIL);
-    story_observe(&s, 0, 0, GROUP_UNKNOWN, 1);
+    fixture_observe(&s, 0, 0, GROUP_UNKNOWN, 1);
     ck_assert_int_eq(smtp->status, GROUP_UNKNOWN);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(an_answer_that_was_waited_for_with_patience_fails_at_once)
 {
     struct group_event ev = {.kind = GROUP_EV_OBSERVED};
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[0].patience_ms = 30000;
-    story_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
     ev.u.observed.outcome = GROUP_FAIL;
     ev.u.observed.detail = "no greeting";
     ev.u.observed.latency_us = 29999999;
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
     ck_assert_int_eq(s.group->node[0].health[0].status, GROUP_OK);
     ev.u.observed.latency_us = 30000000;
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
     ck_assert_int_eq(s.group->node[0].health[0].status, GROUP_FAIL);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_heartbeat_that_was_never_heard_is_not_known)
 {
     const struct group_health *alive;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[0].heartbeat = true;
     alive = &s.group->node[0].health[0];
-    story_observe(&s, 0, 0, GROUP_FAIL, 6);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 6);
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
-    story_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
     ck_assert_int_eq(alive->status, GROUP_OK);
-    story_observe(&s, 0, 0, GROUP_FAIL, 3);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 3);
     ck_assert_int_eq(alive->status, GROUP_FAIL);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
@@ -1924,26 +1950,26 @@ TEST(a_missed_heartbeat_says_nothing_of_a_node_that_answers)
     const struct group_health *alive;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[0].heartbeat = true;
     s.group->rules.probe[1].answers = true;
     alive = &s.group->node[0].health[0];
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_observe(&s, 0, 1, GROUP_OK, 1); /* before the first miss: no sign of life after it */
-    story_observe(&s, 0, 0, GROUP_FAIL, 3);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_observe(&s, 0, 1, GROUP_OK, 1); /* before the first miss: no sign of life after it */
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 3);
     ck_assert_int_eq(alive->status, GROUP_FAIL);
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_observe(&s, 0, 0, GROUP_FAIL, 1);
-    story_observe(&s, 0, 1, GROUP_OK, 1);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 1);
+    fixture_observe(&s, 0, 1, GROUP_OK, 1);
     for (i = 0; i < 6; i++) {
-        story_observe(&s, 0, 0, GROUP_FAIL, 1);
+        fixture_observe(&s, 0, 0, GROUP_FAIL, 1);
         ck_assert_int_ne(alive->status, GROUP_FAIL);
     }
     ck_assert_int_eq(alive->status, GROUP_UNKNOWN);
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_observe(&s, 0, 0, GROUP_FAIL, 3);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 3);
     ck_assert_int_eq(alive->status, GROUP_FAIL);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(what_was_seen_before_this_process_stood_still_does_not_count)
@@ -1951,88 +1977,88 @@ TEST(what_was_seen_before_this_process_stood_still_does_not_count)
     struct group_event awoke = {.kind = GROUP_EV_AWOKE};
     const struct group_node *server01;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->rules.probe[1].external = true;
     s.group->node[0].health[1].status = GROUP_OK;
     server01 = &s.group->node[0];
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_observe(&s, 0, 0, GROUP_FAIL, 2);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 2);
     s.now_ms += 12000;
     awoke.u.awoke.stalled_ms = 12000;
-    story_feed(&s, &awoke, NULL);
+    fixture_feed(&s, &awoke, NULL);
     ck_traced("[stale] this machine stood still for 12 s: what it knew is out of date, so all "
               "servers are probed again");
-    ck_assert_int_eq(server01->fit, GROUP_UNSURE);
-    ck_assert_int_eq(s.group->node[1].fit, GROUP_UNSURE);
-    story_observe(&s, 0, 0, GROUP_FAIL, 1);
+    ck_assert_int_eq(server01->healthy, GROUP_UNSURE);
+    ck_assert_int_eq(s.group->node[1].healthy, GROUP_UNSURE);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 1);
     ck_assert_int_eq(server01->health[0].status, GROUP_UNKNOWN);
     ck_assert_int_eq(server01->health[0].run, 1);
     ck_assert_int_eq(server01->health[1].status, GROUP_OK); /* it was told, and that stands */
     ck_assert_int_eq(server01->state, FSM_ACTIVE);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_whose_probe_is_about_to_fail_is_left_to_the_policy)
 {
-    story_normal(&s, 2);
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_set_serving(&s, 0, false);
-    story_observe(&s, 0, 0, GROUP_FAIL, 1);
-    story_pass(&s, 9000);
-    story_expect(&s, ""); /* not yet: whether that counts is known when the next ones are in */
-    story_observe(&s, 0, 0, GROUP_FAIL, 2);
-    story_expect(&s, "");
+    fixture_normal(&s, 2);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_set_running(&s, 0, false);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 1);
+    fixture_pass(&s, 9000);
+    fixture_expect(&s, ""); /* not yet: whether that counts is known when the next ones are in */
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 2);
+    fixture_expect(&s, "");
     owner_fails("smtp failed 3/3");
-    story_pass(&s, 2000);
-    story_expect(&s, "server01 Active → Degraded: smtp failed 3/3\n");
-    story_end(&s);
-    story_normal(&s, 2);
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_set_serving(&s, 0, false);
-    story_observe(&s, 0, 0, GROUP_FAIL, 1);
-    story_pass(&s, 9000);
-    story_observe(&s, 0, 0, GROUP_OK, 1); /* it was nothing */
-    story_pass(&s, 3000);
+    fixture_pass(&s, 2000);
+    fixture_expect(&s, "server01 Active → Degraded: smtp failed 3/3\n");
+    fixture_end(&s);
+    fixture_normal(&s, 2);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_set_running(&s, 0, false);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 1);
+    fixture_pass(&s, 9000);
+    fixture_observe(&s, 0, 0, GROUP_OK, 1); /* it was nothing */
+    fixture_pass(&s, 3000);
     ck_traced("[remediation] restore on server01 begins: server01 does not serve");
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_owner_is_not_left_to_the_policy_for_ever)
 {
-    story_normal(&s, 2);
-    story_observe(&s, 0, 0, GROUP_OK, 2);
-    story_set_serving(&s, 0, false);
-    story_observe(&s, 0, 0, GROUP_FAIL, 1); /* and is made no more for an hour */
-    story_pass(&s, 28000);
-    story_expect(&s, "");
-    story_pass(&s, 10000);
+    fixture_normal(&s, 2);
+    fixture_observe(&s, 0, 0, GROUP_OK, 2);
+    fixture_set_running(&s, 0, false);
+    fixture_observe(&s, 0, 0, GROUP_FAIL, 1); /* and is made no more for an hour */
+    fixture_pass(&s, 28000);
+    fixture_expect(&s, "");
+    fixture_pass(&s, 10000);
     ck_traced("[remediation] restore on server01 begins: server01 does not serve");
-    ck_assert(story_serves(&s, 0));
-    story_end(&s);
+    ck_assert(fixture_serves(&s, 0));
+    fixture_end(&s);
 }
 
 TEST(a_probe_of_the_owner_rests_on_the_others_and_begins_anew)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert(!s.group->node[0].health[1].resting && s.group->node[1].health[1].resting);
     s.group->node[0].health[1].status = GROUP_FAIL;
     owner_fails("queue failed 1/1");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", &error);
-    story_pass(&s, 3000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error);
+    fixture_pass(&s, 3000);
     ck_assert(s.group->node[0].health[1].resting && !s.group->node[1].health[1].resting);
     ck_assert_int_eq(s.group->node[0].health[1].status, GROUP_UNKNOWN);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_probe_of_the_owner_still_rests_on_a_standby_that_was_confirmed_out)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is off", NULL), BATON_OK);
+        fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 1, false, "it is off", NULL), BATON_OK);
     ck_assert(s.group->node[1].health[1].resting);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 /* ---- journal, restarts, invariants ---- */
@@ -2041,48 +2067,48 @@ TEST(a_full_disk_under_the_journal_moves_nothing_and_is_over_when_there_is_room)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.steps_in_trace = true;
     s.journal_full = true;
     owner_fails("smtp failed 3/3");
     ck_traced(
         "[blocked] the journal can't be written, so nothing is moved: no space left on device");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
-    story_pass(&s, 5000);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
+    fixture_pass(&s, 5000);
     ck_assert_msg(!traced("  stop"), "a step ran without a record:\n%s", s.trace);
-    ck_assert(story_serves(&s, 0));
+    ck_assert(fixture_serves(&s, 0));
     s.journal_full = false;
-    story_verdict(&s, 1, GROUP_NO, "for a record");
-    story_verdict(&s, 1, GROUP_YES, "well");
-    story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
-    story_end(&s);
+    fixture_verdict(&s, 1, GROUP_NO, "for a record");
+    fixture_verdict(&s, 1, GROUP_YES, "well");
+    fixture_pass(&s, 3000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
+    fixture_end(&s);
 }
 
 TEST(a_disk_that_fills_as_a_failover_begins_cancels_it_untouched)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
     s.journal_full = true;
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_OK);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_OK);
     ck_traced("failover to server02 cancelled: the journal can't be written");
-    ck_assert(story_serves(&s, 0));
+    ck_assert(fixture_serves(&s, 0));
     ck_assert_int_eq(s.group->node[1].state, FSM_STANDBY);
-    story_end(&s);
+    fixture_end(&s);
 }
 
-/* Policy of these stories: promote server02 while server01 is unfit, or nobody holds. */
+/* Policy of these stories: promote server02 while server01 is unhealthy, or nobody holds. */
 static void insist(int rounds)
 {
     int i;
 
     for (i = 0; i < rounds; i++) {
-        story_pass(&s, 500);
+        fixture_pass(&s, 500);
         if (s.group->node[1].state == FSM_STANDBY && s.group->owner != 1) {
-            story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
+            fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
         }
     }
 }
@@ -2095,185 +2121,186 @@ TEST(a_daemon_killed_at_any_record_of_a_failover_ends_with_one_node_serving)
     for (kill_at = 1; killed; kill_at++) {
         int64_t epoch, base;
 
-        story_normal(&s, 2);
+        fixture_normal(&s, 2);
         base = s.group->seq;
         s.die_at_record = base + kill_at;
         owner_fails("smtp failed 3/3");
-        story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-        story_pass(&s, 10000);
+        fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+        fixture_pass(&s, 10000);
         killed = s.dead;
         epoch = s.memory.epoch;
         if (killed) {
-            story_boot(&s);
+            fixture_boot(&s);
         }
         insist(60);
         ck_assert_msg(
-            story_serves(&s, 1) && story_stopped(&s, 0) && s.group->owner == 1 &&
+            fixture_serves(&s, 1) && fixture_stopped(&s, 0) && s.group->owner == 1 &&
                 s.group->node[1].state == FSM_ACTIVE,
-            "killed at record %lld: server01 %d, server02 %d, holder %d\n%s", (long long)kill_at,
-            story_serves(&s, 0), story_serves(&s, 1), s.group->owner, s.trace);
+            "killed at record %lld: server01 %d, server02 %d, active node %d\n%s",
+            (long long)kill_at, fixture_serves(&s, 0), fixture_serves(&s, 1), s.group->owner,
+            s.trace);
         ck_assert_int_ge(s.group->epoch, epoch);
-        story_end(&s);
+        fixture_end(&s);
     }
     ck_assert_int_gt(kill_at, 15);
 }
 
-/* Whoever is fit takes over from nobody, and never do two serve. */
+/* Whoever is healthy takes over from nobody, and never do two serve. */
 static void ck_one_takes_over(int64_t ms)
 {
     int64_t until = s.now_ms + ms;
     int i;
 
     while (s.now_ms < until) {
-        story_pass(&s, 500);
+        fixture_pass(&s, 500);
         for (i = 0; i < 2 && s.group->owner == GROUP_NOBODY; i++) {
-            story_propose(&s, i, FSM_PROMOTE, "nobody serves", NULL);
+            fixture_propose(&s, i, FSM_PROMOTE, "nobody serves", NULL);
         }
     }
     ck_assert_int_eq(s.two_served, 0);
-    ck_assert_int_eq(story_serves(&s, 0) + story_serves(&s, 1), 1);
+    ck_assert_int_eq(fixture_serves(&s, 0) + fixture_serves(&s, 1), 1);
     ck_assert_int_eq(s.group->node[s.group->owner].state, FSM_ACTIVE);
 }
 
 /* The start was sent, its end was never seen: it may come to it when another node serves. */
 TEST(a_start_that_was_lost_sight_of_is_stopped_before_another_node_starts)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.node[1].start_lost_ms = 7000;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_pass(&s, 3000);
-    story_verdict(&s, 0, GROUP_YES, "well again");
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_YES, "well again");
     ck_contains(s.steps, "start mail 2, stop address 2, stop mail 2, status 2, start mail 1");
     ck_one_takes_over(30000);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_start_that_a_killed_daemon_left_behind_is_stopped_too)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_until(&s, story_is_at(&s, GROUP_STEP_START));
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_until(&s, fixture_is_at(&s, GROUP_STEP_START));
     s.node[1].start_lost_ms = 9500;
-    story_boot(&s);
+    fixture_boot(&s);
     s.node[1].start_fails = true; /* "another start is under way" */
-    story_verdict(&s, 0, GROUP_YES, "well again");
+    fixture_verdict(&s, 0, GROUP_YES, "well again");
     ck_one_takes_over(30000);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(an_interrupted_failover_goes_on_after_its_grant)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.steps_in_trace = true;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_until(&s, s.memory.epoch >= 2);
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_until(&s, s.memory.epoch >= 2);
     s.trace[0] = '\0';
-    story_boot(&s);
-    story_pass(&s, 4000);
+    fixture_boot(&s);
+    fixture_pass(&s, 4000);
     ck_traced("server02 Unknown → FailingOver: batond was restarted during this move");
     ck_traced("  start address on server02\n"
               "server02 FailingOver → Active");
     ck_assert_int_eq(s.group->epoch, 2);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(an_interrupted_failback_goes_on_after_its_grant)
 {
     on_server02();
-    story_propose(&s, 0, FSM_RECLAIM, "server01 is well again", NULL);
-    story_until(&s, s.memory.epoch >= 3);
+    fixture_propose(&s, 0, FSM_RECLAIM, "server01 is well again", NULL);
+    fixture_until(&s, s.memory.epoch >= 3);
     s.trace[0] = '\0';
-    story_boot(&s);
-    story_pass(&s, 4000);
+    fixture_boot(&s);
+    fixture_pass(&s, 4000);
     ck_traced("server01 Unknown → FailingBack: batond was restarted during this move");
     ck_traced("server01 FailingBack → Active");
     ck_assert_int_eq(s.group->epoch, 3);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_hold_of_the_start_ends_when_all_are_seen_stopped)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[1].up = false;
-    story_boot(&s);
-    story_pass(&s, 15000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
     s.node[1].up = true;
-    story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    fixture_pass(&s, 5000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(s.group->owner, 0);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(two_that_served_are_stopped_by_hand_and_one_is_started_again)
 {
-    story_begin(&s, 2);
-    story_set_serving(&s, 0, true);
-    story_set_serving(&s, 1, true);
-    story_boot(&s);
-    story_pass(&s, 15000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_TWO_SERVE);
-    story_set_serving(&s, 0, false);
-    story_set_serving(&s, 1, false);
-    story_pass(&s, 15000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
-    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
+    fixture_begin(&s, 2);
+    fixture_set_running(&s, 0, true);
+    fixture_set_running(&s, 1, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_SPLIT_BRAIN);
+    fixture_set_running(&s, 0, false);
+    fixture_set_running(&s, 1, false);
+    fixture_pass(&s, 15000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
+    ck_assert(fixture_serves(&s, 0) && fixture_stopped(&s, 1));
     s.two_served = 0;
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(the_second_fence_is_tried_where_the_first_fails)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.rules.n_fences = 1;
     s.rules.n_fences = 2;
     s.rules.fence[1] = s.rules.fence[0];
-    story_set_serving(&s, 0, true);
-    story_boot(&s);
-    story_pass(&s, 3000);
+    fixture_set_running(&s, 0, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
     s.steps_in_trace = true;
     s.node[0].up = false;
     s.node[0].fence_outcome = GROUP_FAIL;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_pass(&s, 60000);
-    ck_assert(story_stopped(&s, 1));
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_pass(&s, 60000);
+    ck_assert(fixture_stopped(&s, 1));
     ck_contains(s.steps, "fence power 1, status 2, fence power 1");
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    story_end(&s);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    fixture_end(&s);
 }
 
 TEST(a_third_node_that_was_started_by_hand_meanwhile_stops_the_grant)
 {
-    story_normal(&s, 3);
+    fixture_normal(&s, 3);
     s.step_ms = 400;
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_set_serving(&s, 2, true);
-    story_pass(&s, 1500);
-    ck_assert(story_stopped(&s, 1));
-    story_set_serving(&s, 2, false);
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_set_running(&s, 2, true);
+    fixture_pass(&s, 1500);
+    ck_assert(fixture_stopped(&s, 1));
+    fixture_set_running(&s, 2, false);
     s.two_served = 0; /* that was by hand */
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_broken_invariant_freezes_the_group_and_moves_nothing)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->node[1].state = FSM_ACTIVE; /* a bug */
-    story_pass(&s, 2000);
+    fixture_pass(&s, 2000);
     ck_traced("[blocked] invariant 1 is broken: a node is Active without the baton");
     owner_fails("smtp failed 3/3");
-    ck_assert_int_eq(story_propose(&s, 1, FSM_PROMOTE, "unfit", &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error), BATON_REFUSED);
     ck_assert(strstr(error.text, "on hold (frozen)") != NULL);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
-    ck_assert(story_serves(&s, 0) && story_stopped(&s, 1));
-    story_end(&s);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, "x", &error), BATON_REFUSED);
+    ck_assert(fixture_serves(&s, 0) && fixture_stopped(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers)
@@ -2281,90 +2308,90 @@ TEST(a_frozen_group_stays_frozen_when_the_journal_fails_and_recovers)
     struct group_event failed = {.kind = GROUP_EV_UNRECORDED};
     struct group_event written = {.kind = GROUP_EV_RECORDED};
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     s.group->node[1].state = FSM_ACTIVE; /* a bug */
-    story_pass(&s, 2000);
+    fixture_pass(&s, 2000);
     s.group->node[1].state = FSM_STANDBY; /* what broke it is no more to be seen */
     failed.u.recorded.why = "no space left on device";
     written.u.recorded.seq = s.group->seq;
-    story_feed(&s, &failed, NULL);
-    story_feed(&s, &written, NULL);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_FROZEN);
-    story_end(&s);
+    fixture_feed(&s, &failed, NULL);
+    fixture_feed(&s, &written, NULL);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_FROZEN);
+    fixture_end(&s);
 }
 
 TEST(a_grant_whose_record_waits_for_the_disk_is_given_once_and_goes_on)
 {
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.journal_full = true;
-    story_boot(&s);
-    story_pass(&s, 20000);
-    ck_assert(story_stopped(&s, 0));
+    fixture_boot(&s);
+    fixture_pass(&s, 20000);
+    ck_assert(fixture_stopped(&s, 0));
     s.journal_full = false;
-    story_pass(&s, 5000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    fixture_pass(&s, 5000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(s.group->epoch, 1);
-    ck_assert(story_serves(&s, 0));
-    story_end(&s);
+    ck_assert(fixture_serves(&s, 0));
+    fixture_end(&s);
 }
 
 static bool only_one_serves(void)
 {
-    return s.made_two == 0 && story_serves(&s, 0) != story_serves(&s, 1);
+    return s.made_two == 0 && fixture_serves(&s, 0) != fixture_serves(&s, 1);
 }
 
 TEST(a_node_started_by_hand_while_the_grant_is_written_is_not_joined)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
     s.write_ms = 5000;
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_until(&s, s.group->owner == 1);
-    story_set_serving(&s, 0, true);
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_until(&s, s.group->owner == 1);
+    fixture_set_running(&s, 0, true);
     s.node[0].stop_fails = true;
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     s.write_ms = 0;
-    story_pass(&s, 40000);
+    fixture_pass(&s, 40000);
     ck_assert_msg(only_one_serves(), "%s", s.trace);
-    ck_assert_int_ne(s.group->hold, GROUP_HOLD_FROZEN);
-    story_end(&s);
+    ck_assert_int_ne(s.group->blocked, GROUP_BLOCKED_FROZEN);
+    fixture_end(&s);
 }
 
 TEST(an_interrupted_handover_does_not_join_one_that_was_started_meanwhile)
 {
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    story_until(&s, s.memory.epoch >= 2);
-    story_set_serving(&s, 0, true); /* it started with its machine */
-    story_boot(&s);
-    story_pass(&s, 20000);
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    fixture_until(&s, s.memory.epoch >= 2);
+    fixture_set_running(&s, 0, true); /* it started with its machine */
+    fixture_boot(&s);
+    fixture_pass(&s, 20000);
     ck_assert_msg(only_one_serves(), "%s", s.trace);
     ck_assert_int_eq(s.two_served, 0);
     ck_assert_int_eq(s.group->epoch, 3);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_stray_that_is_adopted_takes_the_next_epoch)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
-    story_boot(&s); /* so that the record names server01 */
-    story_pass(&s, 3000);
+    fixture_normal(&s, 2);
+    fixture_boot(&s); /* so that the record names server01 */
+    fixture_pass(&s, 3000);
     share_is_on(0);
-    story_verdict(&s, 1, GROUP_NO, "share failed 3/3");
+    fixture_verdict(&s, 1, GROUP_NO, "share failed 3/3");
     s.node[0].up = false;
-    story_set_serving(&s, 0, false);
-    story_pass(&s, 3000);
-    story_order(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "plug pulled", &error);
+    fixture_set_running(&s, 0, false);
+    fixture_pass(&s, 3000);
+    fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "plug pulled", &error);
     s.node[0].up = true;
-    story_set_serving(&s, 0, true);
-    story_pass(&s, 3000);
+    fixture_set_running(&s, 0, true);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->epoch, 2);
     ck_assert_int_eq(s.memory.owner, 0);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(more_moves_than_the_limit_do_not_freeze_what_an_operator_wants)
@@ -2372,15 +2399,15 @@ TEST(more_moves_than_the_limit_do_not_freeze_what_an_operator_wants)
     struct baton_error error;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     for (i = 0; i < 5; i++) { /* as a restart may remember */
         s.group->move_ms[s.group->n_moves++] = s.now_ms;
     }
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);
-    story_pass(&s, 3000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);
+    fixture_pass(&s, 3000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(what_an_operator_moves_counts_for_no_limit_after_a_restart_either)
@@ -2388,91 +2415,91 @@ TEST(what_an_operator_moves_counts_for_no_limit_after_a_restart_either)
     struct baton_error error;
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     for (i = 0; i < 4; i++) {
         owner_fails("smtp failed 3/3"); /* so that it is a failover */
-        story_verdict(&s, 1, i % 2 == 0 ? GROUP_YES : GROUP_NO, "so be it");
-        story_verdict(&s, 0, i % 2 == 0 ? GROUP_NO : GROUP_YES, "so be it");
+        fixture_verdict(&s, 1, i % 2 == 0 ? GROUP_YES : GROUP_NO, "so be it");
+        fixture_verdict(&s, 0, i % 2 == 0 ? GROUP_NO : GROUP_YES, "so be it");
         ck_assert_int_eq(
-            story_order(&s, GROUP_CMD_FAILOVER, (i + 1) % 2, false, NULL, &error), BATON_OK);
-        story_pass(&s, 3000);
+            fixture_command(&s, GROUP_CMD_FAILOVER, (i + 1) % 2, false, NULL, &error), BATON_OK);
+        fixture_pass(&s, 3000);
     }
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->n_moves, 0);
-    story_boot(&s);
+    fixture_boot(&s);
     ck_assert_int_eq(s.group->n_moves, 0);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(moves_that_an_operator_set_aside_are_so_after_a_restart)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
     ck_assert_int_eq(leave_owner(&error), BATON_OK);
-    story_boot(&s);
+    fixture_boot(&s);
     ck_assert_int_eq(s.group->n_moves, 3);
-    story_pass(&s, 5000);
+    fixture_pass(&s, 5000);
     ck_assert_int_eq(leave_owner(&error), BATON_REFUSED);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error), BATON_OK);
-    story_boot(&s);
+        fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error), BATON_OK);
+    fixture_boot(&s);
     ck_assert_int_eq(s.group->n_moves, 0);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_resume_during_start_up_keeps_the_record)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.memory.seq_max = 1;
     s.memory.paused = true;
     s.memory.epoch = 3;
     s.memory.owner = 0;
     s.node[0].up = false;
-    story_boot(&s);
-    story_pass(&s, 1000);
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 15000);
+    fixture_boot(&s);
+    fixture_pass(&s, 1000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 15000);
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->epoch, 3);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_handover_that_is_set_aside_by_a_resume_is_over_for_the_next_restart_too)
 {
     struct baton_error error;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.setup.fencing_tokens = true; /* the nodes are asked first, so nothing is decided yet */
     s.memory = (struct group_memory){.seq_max = 1, .paused = true, .epoch = 3};
     s.memory.open.id = s.memory.move_id_max = 7;
     s.memory.open.kind = GROUP_MOVE_FAILOVER;
-    story_set_serving(&s, 0, true);
-    story_boot(&s);
-    story_pass(&s, 1000);
-    story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
-    story_pass(&s, 15000);
+    fixture_set_running(&s, 0, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 1000);
+    fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, &error);
+    fixture_pass(&s, 15000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_NONE);
-    story_end(&s);
+    fixture_end(&s);
 }
 
 TEST(a_grant_with_a_node_that_is_not_out_is_caught)
 {
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     owner_fails("smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", &error);
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error);
     s.group->checked_epoch = 5; /* as if a higher epoch had been granted before */
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     ck_traced("invariant 3 is broken");
-    ck_assert(story_stopped(&s, 1));
-    story_end(&s);
+    ck_assert(fixture_stopped(&s, 1));
+    fixture_end(&s);
 }
 
 TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
@@ -2482,50 +2509,50 @@ TEST(a_hold_is_told_once_though_its_reason_comes_in_other_words)
     struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
     int i;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     for (i = 0; i < 10; i++) {
         ev.u.policy_broken.why = lines[i % 2];
-        story_feed(&s, &ev, NULL);
+        fixture_feed(&s, &ev, NULL);
     }
-    ck_assert_int_eq(story_count(&s, "[blocked]"), 1);
-    ck_assert_str_eq(s.group->hold_why, lines[1]);
-    story_end(&s);
-    story_begin(&s, 2);
+    ck_assert_int_eq(fixture_count(&s, "[blocked]"), 1);
+    ck_assert_str_eq(s.group->blocked_why, lines[1]);
+    fixture_end(&s);
+    fixture_begin(&s, 2);
     s.node[1].up = false;
-    story_boot(&s);
-    story_pass(&s, 15000);
+    fixture_boot(&s);
+    fixture_pass(&s, 15000);
     for (i = 0; i < 10; i++) {
-        ev = (struct group_event){.kind = GROUP_EV_LOOKED};
-        ev.u.looked.node = 1;
-        ev.u.looked.began_ms = s.now_ms;
-        ev.u.looked.detail = looks[i % 2];
-        story_feed(&s, &ev, NULL);
+        ev = (struct group_event){.kind = GROUP_EV_STATUS};
+        ev.u.status.node = 1;
+        ev.u.status.began_ms = s.now_ms;
+        ev.u.status.detail = looks[i % 2];
+        fixture_feed(&s, &ev, NULL);
     }
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    ck_assert_int_eq(story_count(&s, "[blocked]"), 1);
-    story_end(&s);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    ck_assert_int_eq(fixture_count(&s, "[blocked]"), 1);
+    fixture_end(&s);
 }
 
 TEST(what_an_operator_can_do_about_a_hold_is_never_cut_off)
 {
     static const char way[] = "Then: baton confirm-stopped mail server02 --reason \"how I know\"";
-    struct group_event ev = {.kind = GROUP_EV_LOOKED};
+    struct group_event ev = {.kind = GROUP_EV_STATUS};
     const char *end;
 
-    story_begin(&s, 2);
+    fixture_begin(&s, 2);
     s.node[1].up = false;
-    story_boot(&s);
-    story_pass(&s, 10000);
-    ev.u.looked.node = 1;
-    ev.u.looked.began_ms = s.now_ms;
-    ev.u.looked.detail =
+    fixture_boot(&s);
+    fixture_pass(&s, 10000);
+    ev.u.status.node = 1;
+    ev.u.status.began_ms = s.now_ms;
+    ev.u.status.detail =
         "ssh: baton@server02.example.com: Permission denied (publickey,keyboard-interactive); the "
         "host key has changed, and is not in known_hosts";
-    story_feed(&s, &ev, NULL);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_UNCONFIRMED);
-    end = strstr(s.group->hold_why, "Then:");
-    ck_assert_msg(end != NULL && strcmp(end, way) == 0, "%s", s.group->hold_why);
-    story_end(&s);
+    fixture_feed(&s, &ev, NULL);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_UNCONFIRMED);
+    end = strstr(s.group->blocked_why, "Then:");
+    ck_assert_msg(end != NULL && strcmp(end, way) == 0, "%s", s.group->blocked_why);
+    fixture_end(&s);
 }
 
 TEST(a_broken_policy_holds_the_group_until_other_rules_come)
@@ -2533,18 +2560,19 @@ TEST(a_broken_policy_holds_the_group_until_other_rules_come)
     struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
     struct baton_error error;
 
-    story_normal(&s, 2);
+    fixture_normal(&s, 2);
     ev.u.policy_broken.why = "mail.lua:7: 1000000 instructions are used up";
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
     ck_traced("[blocked] mail.lua:7: 1000000 instructions are used up");
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_REFUSED);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, &error), BATON_OK);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);
+    ck_assert_int_eq(fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, NULL, &error), BATON_OK);
     ck_traced("[resumed] hold \"policy\" ends: another policy was loaded");
-    story_pass(&s, 50);
+    fixture_pass(&s, 50);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "group mail: a move is under way: reload when it is over");
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     ck_assert_int_eq(s.group->owner, 1);
-    story_end(&s);
+    fixture_end(&s);
 }

@@ -2,26 +2,26 @@
  * and nothing that the broken step wanted to run is run. And what a policy can't lay down. */
 #include "engine/group/internal.h"
 #include "engine/group/memory.h"
-#include "fixtures/simulated/group_story.h"
-#include "fixtures/simulated/story_site.h"
+#include "fixtures/simulated/fixture_site.h"
+#include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static struct story s;
+static struct group_fixture s;
 static struct group_effects fx;
 
 static void setup(void)
 {
-    story_normal(&s, 2); /* server01 holds epoch 1 */
+    fixture_normal(&s, 2); /* server01 holds epoch 1 */
     fx.count = 0;
 }
 
 static void teardown(void)
 {
-    story_end(&s);
+    fixture_end(&s);
 }
 
 static struct group_effect *wanted(enum group_effect_kind kind)
@@ -60,10 +60,10 @@ static void breaks(int number, const char *text)
 
     check_invariants(s.group, &fx, 0);
     snprintf(why, sizeof why, "invariant %d is broken: %s.", number, text);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_FROZEN);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_FROZEN);
     ck_assert_msg(
-        strncmp(s.group->hold_why, why, strlen(why)) == 0, "\"%s\" instead of \"%s\"",
-        s.group->hold_why, why);
+        strncmp(s.group->blocked_why, why, strlen(why)) == 0, "\"%s\" instead of \"%s\"",
+        s.group->blocked_why, why);
     for (i = 0; i < fx.count; i++) {
         ck_assert_int_ne(fx.effect[i].kind, GROUP_DO_RUN);
     }
@@ -76,7 +76,7 @@ TEST(nothing_wrong_is_found_where_nothing_is_wrong)
     wants_run(GROUP_STEP_STOP, 1);
     wants_record(GROUP_REC_GRANT, 0);
     check_invariants(s.group, &fx, 0);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(fx.count, 2);
 }
 
@@ -115,14 +115,14 @@ TEST(a_start_with_an_old_epoch)
 
 TEST(a_step_before_its_record)
 {
-    wants_run(GROUP_STEP_REMEDY, 0)->u.run.ref.seq = s.group->recorded_seq + 1;
+    wants_run(GROUP_STEP_REMEDIATION, 0)->u.run.ref.seq = s.group->recorded_seq + 1;
     breaks(5, "a step runs before its record is durable");
 }
 
 TEST_EACH(a_grant_of_the_same_epoch_also_after_a_restart, 2)
 {
     if (_i == 1) {
-        story_boot(&s);
+        fixture_boot(&s);
     }
     wants_record(GROUP_REC_GRANT, 0)->epoch = s.group->epoch;
     breaks(3, "a grant does not raise the epoch");
@@ -161,45 +161,45 @@ TEST(an_edge_that_the_machine_has_not)
 
 TEST(a_bug_at_the_start_starts_nothing)
 {
-    story_end(&s);
-    story_begin(&s, 2);
+    fixture_end(&s);
+    fixture_begin(&s, 2);
     s.node[0].verdict = GROUP_UNSURE;
-    story_boot(&s);
-    story_pass(&s, 9000);
+    fixture_boot(&s);
+    fixture_pass(&s, 9000);
     s.group->node[1].state = FSM_FAILING_BACK;
-    s.group->node[0].verdict = s.group->node[0].fit = GROUP_YES;
+    s.group->node[0].verdict = s.group->node[0].healthy = GROUP_YES;
     decide(s.group, &fx);
     ck_assert_int_eq(s.group->phase, GROUP_SETTLING);
-    story_pass(&s, 2000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_FROZEN);
-    ck_assert(story_stopped(&s, 0) && story_stopped(&s, 1));
+    fixture_pass(&s, 2000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_FROZEN);
+    ck_assert(fixture_stopped(&s, 0) && fixture_stopped(&s, 1));
 }
 
 TEST(a_start_ends_the_hold_that_stood_against_it)
 {
-    story_end(&s);
-    story_begin(&s, 2);
-    story_boot(&s);
-    story_pass(&s, 9000);
-    s.group->hold = GROUP_HOLD_TWO_SERVE;
-    story_pass(&s, 4000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_NONE);
+    fixture_end(&s);
+    fixture_begin(&s, 2);
+    fixture_boot(&s);
+    fixture_pass(&s, 9000);
+    s.group->blocked = GROUP_BLOCKED_SPLIT_BRAIN;
+    fixture_pass(&s, 4000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_int_eq(s.group->owner, 0);
 }
 
 TEST(no_grant_while_a_third_node_is_not_out)
 {
-    story_end(&s);
-    story_begin(&s, 3);
-    story_set_serving(&s, 0, true);
-    story_boot(&s);
-    story_pass(&s, 3000);
-    story_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
-    story_propose(&s, 1, FSM_PROMOTE, "unfit", NULL);
-    s.look_every_ms = 3600000;
+    fixture_end(&s);
+    fixture_begin(&s, 3);
+    fixture_set_running(&s, 0, true);
+    fixture_boot(&s);
+    fixture_pass(&s, 3000);
+    fixture_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
+    fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", NULL);
+    s.status_every_ms = 3600000;
     s.group->node[2].belief = GROUP_MAY_RUN;
-    s.group->node[2].serving = GROUP_UNSURE;
-    story_pass(&s, 5000);
+    s.group->node[2].running = GROUP_UNSURE;
+    fixture_pass(&s, 5000);
     ck_assert(strstr(s.trace, "server03 is not confirmed stopped") != NULL);
     ck_assert_int_ne(s.group->owner, 1);
 }
@@ -209,7 +209,7 @@ TEST(a_promise_where_there_is_no_store)
     struct group_event ev = {.kind = GROUP_EV_CONSENT};
     struct baton_error error;
 
-    ck_assert_int_eq(story_feed(&s, &ev, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_feed(&s, &ev, &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "there is no lease store");
 }
 
@@ -229,7 +229,7 @@ TEST(the_oldest_move_makes_room)
 
     for (i = 0; i < GROUP_MOVES_MAX + 5; i++) {
         s.group->now_ms++;
-        hold_count_move(s.group);
+        blocked_count_move(s.group);
     }
     ck_assert_int_eq(s.group->n_moves, GROUP_MOVES_MAX);
     ck_assert_int_eq(s.group->move_ms[GROUP_MOVES_MAX - 1], s.group->now_ms);
@@ -243,19 +243,20 @@ TEST(what_is_only_told_is_kept_and_moves_nothing)
     ev.u.readiness.node = 1;
     ev.u.readiness.why = "the share is not mounted";
     s.trace[0] = '\0';
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
     ev.u.readiness.ready = true;
     ev.u.readiness.why = "all is ready";
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
     ev = (struct group_event){.kind = GROUP_EV_DRILL};
     ev.u.drill.node = 1;
     ev.u.drill.what = GROUP_DRILL_DONE;
     ev.u.drill.text = "to server02 and back";
-    story_feed(&s, &ev, NULL);
-    ck_assert_int_eq(story_order(&s, GROUP_CMD_RELOAD, GROUP_NOBODY, false, "new", NULL), BATON_OK);
+    fixture_feed(&s, &ev, NULL);
     ck_assert_int_eq(
-        story_order(&s, GROUP_CMD_DRILL, GROUP_NOBODY, false, "x", NULL), BATON_INVALID);
-    story_expect(
+        fixture_command(&s, GROUP_CMD_RELOAD, GROUP_NOBODY, false, "new", NULL), BATON_OK);
+    ck_assert_int_eq(
+        fixture_command(&s, GROUP_CMD_DRILL, GROUP_NOBODY, false, "x", NULL), BATON_INVALID);
+    fixture_expect(
         &s, "[unready] the share is not mounted\n"
             "[ready] all is ready\n"
             "[drilled] to server02 and back\n"
@@ -318,7 +319,7 @@ TEST(moves_of_the_last_day_count_after_a_restart)
     s.memory.move_wall_ms[0] = s.now_ms - GROUP_DAY_MS;
     s.memory.move_wall_ms[1] = s.now_ms - 5000;
     s.memory.move_wall_ms[2] = s.now_ms + 5000; /* the clock was set back since */
-    story_boot(&s);
+    fixture_boot(&s);
     ck_assert_int_eq(group_moves(s.group), 2);
     ck_assert_int_eq(s.group->move_ms[0], s.now_ms - 5000);
     ck_assert_int_eq(s.group->move_ms[1], s.now_ms - 1);
@@ -386,19 +387,19 @@ TEST(names_of_what_is_and_of_what_is_not)
         ck_assert(group_record_named(group_record_name(kind), &read) && (int)read == kind);
         ck_assert(!group_record_named("holiday", &read));
     }
-    ck_assert_str_eq(fsm_fact_name(FSM_HOLDS), "it owns the group");
-    ck_assert_str_eq(fsm_fact_name(FSM_HOLDS | FSM_IDLE), "no single fact");
+    ck_assert_str_eq(fsm_fact_name(FSM_OWNS_GROUP), "it owns the group");
+    ck_assert_str_eq(fsm_fact_name(FSM_OWNS_GROUP | FSM_IDLE), "no single fact");
 }
 
 TEST(a_new_group_has_judged_no_node)
 {
-    struct site site = story_site(2);
+    struct site site = fixture_site(2);
     struct group_setup two = {.site = &site, .rules = &s.rules, .now_ms = 70, .wall_ms = 900};
     struct group *g;
 
     g = group_new(&two);
     ck_assert(g->wall_ms == 900 && g->node[1].state_since_ms == 70);
-    ck_assert_str_eq(g->node[1].fit_why, "not judged yet");
+    ck_assert_str_eq(g->node[1].health_why, "not judged yet");
     ck_assert_str_eq(g->node[1].verdict_why, "not judged yet");
     group_free(g);
 }

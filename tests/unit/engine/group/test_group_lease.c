@@ -1,5 +1,5 @@
 /* The group of one peer, server02 of three. The tests play the store and the other peers. */
-#include "fixtures/simulated/group_story.h"
+#include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #define CANDIDATE_MS 3000
 #define KILL_MS      700
 
-static struct story s;
+static struct group_fixture s;
 static struct baton_error error;
 
 static void store(int64_t epoch, int owner)
@@ -20,7 +20,7 @@ static void store(int64_t epoch, int owner)
                             epoch, epoch, owner, .mine = owner == SELF, .how = GROUP_MOVE_FAILOVER,
                             .why = "a grant"}};
 
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
 }
 
 static void receive_lease(enum group_move_kind how)
@@ -29,7 +29,7 @@ static void receive_lease(enum group_move_kind how)
         GROUP_EV_STORE,
         .u.store = {2, 2, SELF, .mine = true, .passed = true, .how = how, .why = "passed on"}};
 
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
 }
 
 /* For so long from now on; 0: the lease is gone. */
@@ -38,36 +38,36 @@ static void prove(int64_t ms, bool by_consent)
     struct group_event ev = {
         GROUP_EV_PROVEN, .u.proven = {ms != 0 ? s.now_ms + ms : 0, .by_consent = by_consent}};
 
-    story_feed(&s, &ev, NULL);
+    fixture_feed(&s, &ev, NULL);
 }
 
 static void publish(int node, const struct group_member *member)
 {
-    story_feed(&s, &(struct group_event){GROUP_EV_MEMBER, .u.member = {node, member}}, NULL);
+    fixture_feed(&s, &(struct group_event){GROUP_EV_MEMBER, .u.member = {node, member}}, NULL);
 }
 
 static const struct group_member standby = {
-    .state = FSM_STANDBY, .fit = GROUP_YES, .serving = GROUP_NO};
+    .state = FSM_STANDBY, .healthy = GROUP_YES, .running = GROUP_NO};
 static const struct group_member active = {
-    .state = FSM_ACTIVE, .fit = GROUP_YES, .serving = GROUP_YES, .may_run = true};
+    .state = FSM_ACTIVE, .healthy = GROUP_YES, .running = GROUP_YES, .may_run = true};
 
 static enum baton_err order(enum group_command command, int node)
 {
-    return story_order(&s, command, node, false, "a test", &error);
+    return fixture_command(&s, command, node, false, "a test", &error);
 }
 
 static enum baton_err ask_consent(int64_t epoch)
 {
     struct group_event ev = {GROUP_EV_CONSENT, .u.consent = {s.now_ms + 10000, epoch, 0}};
 
-    return story_feed(&s, &ev, &error);
+    return fixture_feed(&s, &ev, &error);
 }
 
 static void boot(int64_t epoch, int owner)
 {
-    story_boot(&s);
+    fixture_boot(&s);
     prove(0, false);
-    story_check(&s, SELF);
+    fixture_check(&s, SELF);
     prove(LONG_MS, false);
     store(epoch, owner);
     publish(0, &standby);
@@ -76,14 +76,14 @@ static void boot(int64_t epoch, int owner)
 
 static void begin(int owner)
 {
-    story_set_serving(&s, SELF, owner == SELF);
-    story_boot(&s);
+    fixture_set_running(&s, SELF, owner == SELF);
+    fixture_boot(&s);
     prove(0, false);
     prove(LONG_MS, false);
     store(1, owner);
     publish(0, &standby);
     publish(2, &standby);
-    story_pass(&s, 20000);
+    fixture_pass(&s, 20000);
     ck_assert_int_eq(s.group->node[SELF].state, owner == SELF ? FSM_ACTIVE : FSM_STANDBY);
     s.trace[0] = '\0';
 }
@@ -93,21 +93,21 @@ static int64_t ms_until(enum group_step_kind kind)
 {
     int64_t began_ms = s.now_ms;
 
-    story_until(&s, story_is_at(&s, kind));
+    fixture_until(&s, fixture_is_at(&s, kind));
     return s.now_ms - began_ms;
 }
 
 static void set_up(void)
 {
-    story_begin(&s, 3);
+    fixture_begin(&s, 3);
     s.setup = (struct group_setup){
         .peers = true, .self = SELF, .candidate_ms = CANDIDATE_MS, .kill_after_ms = KILL_MS};
 }
 
 static void tear_down(void)
 {
-    ck_assert_msg(s.group->hold != GROUP_HOLD_FROZEN, "%s", s.group->hold_why);
-    story_end(&s);
+    ck_assert_msg(s.group->blocked != GROUP_BLOCKED_FROZEN, "%s", s.group->blocked_why);
+    fixture_end(&s);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
@@ -120,12 +120,12 @@ TEST_EACH(a_free_lease_is_left_to_a_better_node_first_unless_that_is_out_of_orde
 
     begin(2);
     better.rests = _i == 1;
-    better.hold = _i == 2 ? GROUP_HOLD_JOURNAL : GROUP_HOLD_NONE;
+    better.blocked = _i == 2 ? GROUP_BLOCKED_JOURNAL : GROUP_BLOCKED_NONE;
     publish(0, _i == 3 ? NULL : &better);
     store(1, GROUP_NOBODY);
     ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), _i == 0 ? CANDIDATE_MS : 0);
-    story_pass(&s, 1000);
-    story_expect_steps(&s, "grant 2, start mail 2, start address 2");
+    fixture_pass(&s, 1000);
+    fixture_expect_steps(&s, "grant 2, start mail 2, start address 2");
     ck_traced("[completed] failover to server02");
     ck_assert_int_eq(s.memory.epoch, 2);
 }
@@ -135,8 +135,8 @@ TEST(a_peer_that_may_run_blocks_a_start_until_its_lease_runs_out)
     begin(2);
     publish(2, &active);
     store(1, GROUP_NOBODY);
-    story_pass(&s, 60000);
-    story_expect_steps(&s, "");
+    fixture_pass(&s, 60000);
+    fixture_expect_steps(&s, "");
     publish(2, NULL);
     ck_assert(group_is_clear(&s.group->node[2]));
     ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
@@ -148,7 +148,7 @@ TEST_EACH(a_grant_that_failed_is_requested_again_after_a_rest_or_a_change_in_the
     s.store_outcome = _i == 0 ? GROUP_FAIL : GROUP_UNKNOWN;
     store(1, GROUP_NOBODY);
     ms_until(GROUP_STEP_GRANT);
-    story_pass(&s, 100);
+    fixture_pass(&s, 100);
     ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
     ck_contains(error.text, "s: the store's answer");
     if (_i == 2) {
@@ -172,7 +172,7 @@ TEST(a_passed_lease_is_used_at_once_also_in_a_pause_and_before_the_last_owner_re
     publish(2, &active);
     order(GROUP_CMD_PAUSE, GROUP_NOBODY);
     receive_lease(GROUP_MOVE_FAILBACK);
-    story_pass(&s, 500);
+    fixture_pass(&s, 500);
     ck_traced("server02 Standby → FailingBack: passed on");
     ck_traced("[completed] failback to server02");
 }
@@ -182,10 +182,10 @@ TEST_EACH(only_the_report_of_an_instance_interrupts_the_start_with_a_passed_leas
     begin(2);
     publish(2, &active);
     receive_lease(GROUP_MOVE_FAILBACK);
-    publish(2, &(struct group_member){.serving = GROUP_NO});
+    publish(2, &(struct group_member){.running = GROUP_NO});
     publish(
         2, &(struct group_member){
-               .serving = GROUP_NO, .may_run = true, .has_listener = _i, .serving_why = "pid 7"});
+               .running = GROUP_NO, .may_run = true, .has_listener = _i, .status_why = "pid 7"});
     ck_assert_int_eq(s.group->operation.row == NULL, _i);
 }
 
@@ -197,8 +197,8 @@ TEST(a_lease_that_expires_while_the_others_consent_is_taken_again_without_a_stop
     ck_assert(group_serves_by_consent(s.group));
     store(1, GROUP_NOBODY);
     prove(LONG_MS, false);
-    story_pass(&s, 60000);
-    story_expect_steps(&s, "grant 2");
+    fixture_pass(&s, 60000);
+    fixture_expect_steps(&s, "grant 2");
     ck_assert_str_eq(s.rows, " 13");
     ck_assert_int_eq(group_moves(s.group), 0);
     ck_assert(!group_serves_by_consent(s.group) && group_serves_here(s.group, s.now_ms));
@@ -217,10 +217,10 @@ TEST(without_the_lease_the_addresses_go_first_and_the_kill_comes_early_also_in_a
     s.node[SELF].stop_hangs = true;
     prove(10000, true);
     store(2, 0);
-    story_pass(&s, KILL_MS + 1000);
-    story_expect_steps(&s, "stop address 2, stop mail 2, kill mail 2, status 2");
-    ck_traced("server02 Active → Degraded: the store names another holder");
-    ck_assert_int_eq(story_count(&s, "[unexpected-instance]"), 0);
+    fixture_pass(&s, KILL_MS + 1000);
+    fixture_expect_steps(&s, "stop address 2, stop mail 2, kill mail 2, status 2");
+    ck_traced("server02 Active → Degraded: the store names another active node");
+    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 0);
 }
 
 TEST(a_lost_lease_interrupts_a_start)
@@ -228,10 +228,10 @@ TEST(a_lost_lease_interrupts_a_start)
     begin(0);
     s.node[SELF].start_hangs = true;
     receive_lease(GROUP_MOVE_MANUAL);
-    story_pass(&s, 3000);
+    fixture_pass(&s, 3000);
     prove(0, false);
-    story_pass(&s, 500);
-    story_expect_steps(&s, "start mail 2, stop address 2, stop mail 2, status 2");
+    fixture_pass(&s, 500);
+    fixture_expect_steps(&s, "start mail 2, stop address 2, stop mail 2, status 2");
     ck_traced("server02 FailingOver → Degraded: the lease in the store is gone");
 }
 
@@ -240,9 +240,9 @@ TEST(after_a_failed_stop_the_lease_is_kept_and_its_loss_is_answered_at_once)
     begin(SELF);
     s.node[SELF].stop_fails = true;
     order(GROUP_CMD_FAILOVER, 0);
-    story_pass(&s, 5000);
+    fixture_pass(&s, 5000);
     ck_assert(s.group->owner == SELF && !group_lets_lease_lapse(s.group));
-    story_verdict(&s, SELF, GROUP_NO, "slow");
+    fixture_verdict(&s, SELF, GROUP_NO, "slow");
     prove(0, false);
     ck_traced("server02 Degraded → Degraded: the lease in the store is gone");
     ck_assert_int_le(ms_until(GROUP_STEP_STOP), 50);
@@ -256,20 +256,20 @@ TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_another_n
     publish(2, _i == 2 ? NULL : &standby);
     prove(60000, true);
     s.node[SELF].stop_fails = true;
-    story_set_resource(&s, SELF, 0, GROUP_RESOURCE_FAILED);
-    story_until(&s, story_is_at(&s, GROUP_STEP_KILL));
-    story_pass(&s, 300);
+    fixture_set_resource(&s, SELF, 0, GROUP_RESOURCE_FAILED);
+    fixture_until(&s, fixture_is_at(&s, GROUP_STEP_KILL));
+    fixture_pass(&s, 300);
     ck_assert_int_eq(s.group->owner, _i == 1 ? GROUP_NOBODY : SELF);
     ck_assert(!group_lets_lease_lapse(s.group));
 }
 
 TEST(a_lease_that_is_proven_again_after_the_stop_is_used_again)
 {
-    story_boot(&s);
+    fixture_boot(&s);
     prove(0, false);
     prove(10000, false);
     receive_lease(GROUP_MOVE_MANUAL);
-    story_pass(&s, 11000);
+    fixture_pass(&s, 11000);
     ck_traced("the lease in the store is not proven any more; it is stopped");
     ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
     ck_contains(error.text, "has not taken up the baton yet");
@@ -282,10 +282,10 @@ TEST(an_instance_without_the_lease_interrupts_a_remediation)
 {
     begin(0);
     s.step_ms = 5000;
-    story_remedy(&s, SELF, STORY_MOUNT, NULL);
-    story_set_serving(&s, SELF, true);
-    story_check(&s, SELF);
-    story_expect_steps(&s, "remedy mount 2, stop address 2");
+    fixture_remediation(&s, SELF, FIXTURE_MOUNT, NULL);
+    fixture_set_running(&s, SELF, true);
+    fixture_check(&s, SELF);
+    fixture_expect_steps(&s, "remediation mount 2, stop address 2");
 }
 
 /* ---- Passing the lease on ---- */
@@ -295,8 +295,8 @@ TEST(a_move_is_prepared_stopped_and_passed_on)
     begin(SELF);
     prove(60000, true);
     order(GROUP_CMD_FAILOVER, 0);
-    story_pass(&s, 5000);
-    story_expect_steps(&s, "ask 1, prepare 1, stop address 2, stop mail 2, status 2, grant 1");
+    fixture_pass(&s, 5000);
+    fixture_expect_steps(&s, "ask 1, prepare 1, stop address 2, stop mail 2, status 2, grant 1");
     ck_assert(s.group->owner == 0 && s.memory.epoch == 2 && group_moves(s.group) == 0);
     ck_assert(!group_serves_by_consent(s.group));
     ck_assert(s.group->peers->passed);
@@ -307,15 +307,15 @@ TEST(a_target_that_does_not_agree_is_left_alone_for_longer_each_time)
 {
     begin(SELF);
     s.prepare_outcome = GROUP_FAIL;
-    story_verdict(&s, SELF, GROUP_NO, "slow");
+    fixture_verdict(&s, SELF, GROUP_NO, "slow");
     for (int i = 0; i < 2; i++) {
-        story_until(&s, story_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
-        story_pass(&s, 100);
+        fixture_until(&s, fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
+        fixture_pass(&s, 100);
         ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
         ck_contains(error.text, i == 0 ? "next try in 10 s" : "next try in 20 s");
     }
     order(GROUP_CMD_FAILOVER, GROUP_NOBODY);
-    story_expect_steps(&s, "prepare 1, prepare 1, prepare 3");
+    fixture_expect_steps(&s, "prepare 1, prepare 1, prepare 3");
 }
 
 TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
@@ -323,9 +323,9 @@ TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
     begin(SELF);
     s.store_outcome = GROUP_FAIL;
     order(GROUP_CMD_FAILOVER, 0);
-    story_pass(&s, 2000);
+    fixture_pass(&s, 2000);
     ck_contains(s.steps, "grant 1, start mail 2, start address 2");
-    story_verdict(&s, SELF, GROUP_NO, "slow");
+    fixture_verdict(&s, SELF, GROUP_NO, "slow");
     ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
 }
 
@@ -340,21 +340,21 @@ TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
         boot(1, SELF);
     }
     ms_until(GROUP_STEP_RELEASE);
-    story_pass(&s, 100);
+    fixture_pass(&s, 100);
     s.store_outcome = GROUP_OK;
     ck_assert_int_eq(ms_until(GROUP_STEP_RELEASE), 2000);
-    story_pass(&s, 100);
+    fixture_pass(&s, 100);
     store(1, SELF); /* late */
     ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
-    story_expect_steps(&s, "release 2, release 2, grant 2");
+    fixture_expect_steps(&s, "release 2, release 2, grant 2");
     ck_assert_str_eq(s.rows, " 14 14 80");
 }
 
 TEST(the_lease_of_a_dead_service_is_not_passed_on_before_the_move_is_in_the_journal)
 {
     begin(SELF);
-    story_set_serving(&s, SELF, false);
-    story_check(&s, SELF);
+    fixture_set_running(&s, SELF, false);
+    fixture_check(&s, SELF);
     s.write_ms = 2000;
     order(GROUP_CMD_FAILOVER, 0);
     ms_until(GROUP_STEP_GRANT);
@@ -366,15 +366,15 @@ TEST(a_node_that_is_confirmed_stopped_releases_its_lease)
     begin(SELF);
     s.store_outcome = GROUP_FAIL;
     order(GROUP_CMD_FAILOVER, 0);
-    story_pass(&s, 20000);
+    fixture_pass(&s, 20000);
     s.steps[0] = '\0';
     s.store_outcome = GROUP_UNKNOWN;
-    story_set_serving(&s, SELF, false);
-    story_check(&s, SELF);
+    fixture_set_running(&s, SELF, false);
+    fixture_check(&s, SELF);
     ck_assert_int_eq(order(GROUP_CMD_CONFIRM_STOPPED, SELF), BATON_OK);
-    story_pass(&s, 100);
+    fixture_pass(&s, 100);
     store(1, SELF); /* The store answers again. */
-    story_expect_steps(&s, "release 2, release 2");
+    fixture_expect_steps(&s, "release 2, release 2");
 }
 
 /* ---- What the others publish ---- */
@@ -384,9 +384,9 @@ TEST(a_peers_report_is_shown_with_the_time_of_each_change)
     struct group_member member = {
         .reported_wall_ms = 77,
         .state = FSM_DEGRADED,
-        .fit = GROUP_NO,
+        .healthy = GROUP_NO,
         .state_why = "state",
-        .fit_why = "health",
+        .health_why = "health",
         .resource = {GROUP_RESOURCE_FAILED},
         .n_probes = 1,
         .probe = {{"smtp", GROUP_FAIL, GROUP_OK, true, 4, 500, 2.5, "slow"}}};
@@ -397,12 +397,12 @@ TEST(a_peers_report_is_shown_with_the_time_of_each_change)
     n = &s.group->node[0];
     changed_ms = s.now_ms;
     publish(0, &member);
-    story_pass(&s, 1000);
+    fixture_pass(&s, 1000);
     publish(0, &member);
     ck_assert_int_eq(s.group->peers->reported_wall_ms[0], 77);
-    ck_assert(n->state_since_ms == changed_ms && n->fit_since_ms == changed_ms);
+    ck_assert(n->state_since_ms == changed_ms && n->health_since_ms == changed_ms);
     ck_assert_str_eq(n->state_why, "state");
-    ck_assert_str_eq(n->fit_why, "health");
+    ck_assert_str_eq(n->health_why, "health");
     ck_assert_str_eq(n->verdict_why, "health");
     ck_assert_int_eq(n->resource[0].status.state, GROUP_RESOURCE_FAILED);
     ck_assert(n->health->since_ms == changed_ms && n->health->seen_ms == changed_ms);
@@ -415,12 +415,12 @@ TEST(a_peer_that_serves_without_the_lease_has_ten_seconds_and_is_reported_once)
 {
     begin(0);
     publish(0, &active);
-    story_pass(&s, 20000);
+    fixture_pass(&s, 20000);
     store(2, 2);
-    story_pass(&s, 9000);
-    story_expect(&s, "");
-    story_pass(&s, 20000);
-    ck_assert_int_eq(story_count(&s, "[unexpected-instance] server01"), 1);
+    fixture_pass(&s, 9000);
+    fixture_expect(&s, "");
+    fixture_pass(&s, 20000);
+    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance] server01"), 1);
 }
 
 TEST(the_maintenance_of_a_peer_is_remembered_while_that_peer_is_off)
@@ -435,7 +435,7 @@ TEST(the_maintenance_of_a_peer_is_remembered_while_that_peer_is_off)
     publish(2, &standby);
     ck_assert_str_eq(s.memory.maintenance[0], "disks");
     ck_assert_str_eq(s.memory.maintenance[2], "");
-    story_pass(&s, 40000);
+    fixture_pass(&s, 40000);
     ck_traced("[maintenance-end] server01");
 }
 
@@ -447,9 +447,9 @@ TEST_EACH(a_service_that_may_be_ours_goes_on_until_the_store_has_had_its_time, 3
     if (_i > 0) {
         begin(_i);
     }
-    story_set_serving(&s, SELF, true);
-    story_boot(&s);
-    story_check(&s, SELF);
+    fixture_set_running(&s, SELF, true);
+    fixture_boot(&s);
+    fixture_check(&s, SELF);
     ck_assert_int_eq(s.group->peers->owner, GROUP_NOBODY);
     ck_assert_int_eq(order(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
     ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
@@ -464,26 +464,26 @@ TEST_EACH(
     if (_i == 1) {
         begin(SELF);
     }
-    story_set_serving(&s, SELF, true);
+    fixture_set_running(&s, SELF, true);
     s.store_outcome = GROUP_FAIL;
     boot(_i, GROUP_NOBODY);
-    story_pass(&s, 9000);
-    ck_assert_int_eq(story_serves(&s, SELF), _i == 0);
-    ck_assert_int_eq(story_count(&s, "which it can't take up"), _i == 0);
+    fixture_pass(&s, 9000);
+    ck_assert_int_eq(fixture_serves(&s, SELF), _i == 0);
+    ck_assert_int_eq(fixture_count(&s, "which it can't take up"), _i == 0);
     store(2, 0);
-    story_pass(&s, 2000);
-    ck_assert(story_stopped(&s, SELF));
-    ck_assert_int_eq(story_count(&s, "[unexpected-instance]"), 2 - _i);
+    fixture_pass(&s, 2000);
+    ck_assert(fixture_stopped(&s, SELF));
+    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 2 - _i);
 }
 
 TEST(a_grant_that_this_node_has_missed_ends_its_right_to_start_without_a_yes)
 {
     s.rules.ask = true;
     begin(SELF);
-    story_set_serving(&s, SELF, false);
+    fixture_set_running(&s, SELF, false);
     boot(2, GROUP_NOBODY);
-    story_pass(&s, 60000);
-    ck_assert_int_eq(s.group->hold, GROUP_HOLD_ASK);
+    fixture_pass(&s, 60000);
+    ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_ASK);
 }
 
 TEST(when_the_store_has_raised_its_epoch_the_better_node_goes_first)
@@ -492,9 +492,9 @@ TEST(when_the_store_has_raised_its_epoch_the_better_node_goes_first)
 
     begin(2);
     store(0, GROUP_NOBODY);
-    blocked.hold = GROUP_HOLD_EPOCH;
+    blocked.blocked = GROUP_BLOCKED_EPOCH;
     publish(0, &blocked);
-    story_pass(&s, 20000);
+    fixture_pass(&s, 20000);
     ck_assert_int_eq(group_can_take_over(s.group, NULL), GROUP_NO);
     store(5, GROUP_NOBODY);
     ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
@@ -504,24 +504,24 @@ TEST(a_lost_lease_is_no_reason_for_a_stop_once_the_node_was_clear)
 {
     begin(SELF);
     store(2, 0);
-    story_pass(&s, 1000);
+    fixture_pass(&s, 1000);
     order(GROUP_CMD_PAUSE, GROUP_NOBODY);
-    publish(0, &(struct group_member){.state = FSM_DEGRADED, .serving = GROUP_NO});
-    story_set_serving(&s, SELF, true);
-    story_pass(&s, 10000);
-    ck_assert(story_serves(&s, SELF));
+    publish(0, &(struct group_member){.state = FSM_DEGRADED, .running = GROUP_NO});
+    fixture_set_running(&s, SELF, true);
+    fixture_pass(&s, 10000);
+    ck_assert(fixture_serves(&s, SELF));
     ck_traced("in a pause only its guardian stops it");
-    ck_assert_int_eq(story_count(&s, "[unexpected-instance]"), 1);
+    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 1);
     order(GROUP_CMD_RESUME, GROUP_NOBODY);
-    story_pass(&s, 1000);
-    ck_assert(story_stopped(&s, SELF));
+    fixture_pass(&s, 1000);
+    ck_assert(fixture_stopped(&s, SELF));
 }
 
 /* ---- By chance ---- */
 
 static void do_anything(int what, int how)
 {
-    struct story_node *n = &s.node[SELF];
+    struct fixture_node *n = &s.node[SELF];
     bool *faults[] = {&n->stop_fails, &n->start_fails, &n->start_hangs, &n->up, &s.journal_full};
     const struct group_member *members[] = {NULL, &standby, &standby, &active};
     int node = how % 3;
@@ -542,7 +542,7 @@ static void do_anything(int what, int how)
         publish(node, members[how % 4]);
         break;
     case 5:
-        story_set_serving(&s, SELF, how % 2);
+        fixture_set_running(&s, SELF, how % 2);
         break;
     case 6:
         *faults[how % 5] = !*faults[how % 5];
@@ -551,15 +551,15 @@ static void do_anything(int what, int how)
         order((enum group_command)(how % GROUP_CMD_DRILL), node);
         break;
     case 8:
-        story_verdict(&s, SELF, (enum group_answer)(how % 3), "a verdict");
-        story_propose(&s, node, FSM_PROMOTE, "a policy", NULL);
+        fixture_verdict(&s, SELF, (enum group_answer)(how % 3), "a verdict");
+        fixture_propose(&s, node, FSM_PROMOTE, "a policy", NULL);
         break;
     case 9:
         s.store_outcome = (enum group_outcome)(how % 3);
         s.write_ms = 100 * node;
         break;
     case 10:
-        story_remedy(&s, SELF, how % 3, NULL);
+        fixture_remediation(&s, SELF, how % 3, NULL);
         break;
     default:
         boot(s.group->epoch, s.group->peers->owner);
@@ -577,20 +577,20 @@ TEST(whatever_came_before_a_node_without_the_lease_ends_stopped)
         set_up();
         s.steps_in_trace = true;
         begin(round % 2);
-        for (int i = 0; i < 25 && !s.spins && s.group->hold != GROUP_HOLD_FROZEN; i++) {
+        for (int i = 0; i < 25 && !s.spins && s.group->blocked != GROUP_BLOCKED_FROZEN; i++) {
             int what = rand_r(&seed);
 
-            story_say(&s, "-- event %d\n", what % 12);
+            fixture_trace(&s, "-- event %d\n", what % 12);
             do_anything(what, rand_r(&seed));
-            story_pass(&s, 50 * (rand_r(&seed) % (i % 3 == 0 ? 200 : 8)));
+            fixture_pass(&s, 50 * (rand_r(&seed) % (i % 3 == 0 ? 200 : 8)));
         }
         s.node[SELF].up = true;
         s.node[SELF].stop_fails = false;
         publish(0, &active);
         store(s.group->epoch + 1, 0);
-        story_pass(&s, 35000);
+        fixture_pass(&s, 35000);
         ck_assert_msg(
-            story_stopped(&s, SELF) && !s.spins && s.group->hold != GROUP_HOLD_FROZEN,
+            fixture_stopped(&s, SELF) && !s.spins && s.group->blocked != GROUP_BLOCKED_FROZEN,
             "round %d:\n%s", round,
             s.trace + (strlen(s.trace) > 2500 ? strlen(s.trace) - 2500 : 0));
     }
@@ -625,7 +625,7 @@ TEST(a_standby_that_is_not_clear_never_stops_an_unhealthy_owner)
     struct group_member unhealthy = active;
 
     begin(0);
-    unhealthy.fit = GROUP_NO;
+    unhealthy.healthy = GROUP_NO;
     publish(0, &unhealthy);
     add_resource(&s.rules);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);

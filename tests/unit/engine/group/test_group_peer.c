@@ -2,8 +2,8 @@
  * no fault brings about, the words of a refusal, and bugs. The simulated world sets the stage. */
 #include "engine/controller/internal.h"
 #include "engine/group/owner/lease.h"
+#include "fixtures/simulated/fixture_site.h"
 #include "fixtures/simulated/mail_policy.h"
-#include "fixtures/simulated/story_site.h"
 #include "sim/world/internal.h"
 #include "unit.h"
 
@@ -226,7 +226,7 @@ FIXTURE(.tear_down = tear_down)
 
 TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops)
 {
-    begin(2, "serving { 'server01' }, at(60, failover()), ends(100)");
+    begin(2, "running { 'server01' }, at(60, failover()), ends(100)");
     pass_to(50000);
     ck_assert(gets_clients(0) && !gets_clients(1));
     ck_assert(!group_serves_here(group_of(0), group_of(0)->peers->stop_at_ms));
@@ -240,7 +240,7 @@ TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_owners_own)
 {
     struct group *g;
 
-    begin(2, "serving { 'server01' }, ends(100)");
+    begin(2, "running { 'server01' }, ends(100)");
     pass_to(50000);
     g = group_of(0);
     ck_assert_int_ge(g->rules.n_probes, 2);
@@ -271,7 +271,7 @@ TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
 TEST(the_best_node_goes_first_when_what_served_without_the_baton_stops)
 {
     begin(
-        3, "serving { 'server03' }, at(21, bring_down('server03', 'address'), "
+        3, "running { 'server03' }, at(21, bring_down('server03', 'address'), "
            "bring_down('server03', 'service:postfix'))");
     guardians_work(false);
     pass_to(20000);
@@ -346,7 +346,7 @@ TEST(what_is_another_batons_is_refused_with_its_name)
     to_server02();
     ck_refused(group_may(group_of(0), 0, FSM_RECLAIM, &error), "server02 owns the group: its own");
     ck_refused(order(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
-    ck_refused(group_may_remedy(group_of(0), 1, 0, &error), "server02 is managed by its own");
+    ck_refused(group_may_remediation(group_of(0), 1, 0, &error), "server02 is managed by its own");
     ck_refused(
         order(0, GROUP_CMD_MAINTENANCE, 1), "managed by its own Baton: run the command there");
     ck_refused(
@@ -357,7 +357,8 @@ TEST(what_an_operator_orders_from_an_unfit_owner_counts_as_no_failover)
 {
     normal("");
     feed(
-        0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
+        0, (struct group_event){GROUP_EV_VERDICT,
+                                .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_assert_int_eq(order(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
     ck_assert_int_eq(group_grant_kind(group_of(0)), GROUP_MOVE_MANUAL);
 }
@@ -390,7 +391,7 @@ TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
     event.u.proven.difference = "its configuration differs from server01's";
     feed(1, event);
     ck_assert_int_eq(group_of(1)->node[1].state, FSM_DEGRADED);
-    ck_assert_str_eq(group_of(1)->node[1].fit_why, event.u.proven.difference);
+    ck_assert_str_eq(group_of(1)->node[1].health_why, event.u.proven.difference);
 }
 
 TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
@@ -423,7 +424,7 @@ TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
 TEST(what_another_baton_says_of_its_probes_is_shown)
 {
     static struct group_member member = {
-        .state = FSM_STANDBY, .fit = GROUP_YES, .rests = true, .n_probes = 1};
+        .state = FSM_STANDBY, .healthy = GROUP_YES, .rests = true, .n_probes = 1};
     const struct group_health *health;
 
     normal("");
@@ -437,7 +438,8 @@ TEST(what_another_baton_says_of_its_probes_is_shown)
     ck_assert_int_eq(health->run, 4);
     ck_assert_str_eq(health->detail, "no answer within 2 s");
     feed(
-        0, (struct group_event){GROUP_EV_VERDICT, .u.verdict = {.fit = GROUP_NO, .why = "a test"}});
+        0, (struct group_event){GROUP_EV_VERDICT,
+                                .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
     ck_refused(group_may(group_of(0), 1, FSM_PROMOTE, &error), "server02 is not tried now");
 }
 
@@ -445,7 +447,7 @@ TEST(what_another_baton_says_of_its_probes_is_shown)
 
 TEST(who_lost_it_and_was_stopped_consents_to_the_next_one)
 {
-    normal("at(21, cut('server01', 'store')), at(41, mend('server01', 'store'))");
+    normal("at(21, cut('server01', 'store')), at(41, restore_link('server01', 'store'))");
     pass_to(46000);
     ck_assert(serves(1));
     ck_assert_msg(ask_consent(0, 1, 2) == BATON_OK, "%s", error.text);
@@ -608,7 +610,7 @@ TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
     ask_to_pass();
     c = at(0);
     world_cancel(c->world, c->keeper->grant.step->request);
-    pass_to(now_ms() + group_of(0)->rules.look_deadline_ms + 1000);
+    pass_to(now_ms() + group_of(0)->rules.status_deadline_ms + 1000);
     ck_said(0, "cancelled: grant on server02: timed out after ");
     ck_assert(serves(1));
 }
@@ -619,16 +621,16 @@ TEST(the_store_names_another_owner_while_something_runs_here)
     until(group_of(0)->move.kind != GROUP_MOVE_NONE);
     snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->owner, 1);
-    ck_said(0, "the store names another holder");
+    ck_said(0, "the store names another active node");
 }
 
 TEST(the_right_store_is_back_and_the_hold_ends)
 {
     to_server02();
     snapshot(0, 1, GROUP_NOBODY, false);
-    ck_assert_int_eq(group_of(0)->hold, GROUP_HOLD_EPOCH);
+    ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_EPOCH);
     snapshot(0, 2, 1, false);
-    ck_assert_int_eq(group_of(0)->hold, GROUP_HOLD_NONE);
+    ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_NONE);
 }
 
 TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
@@ -636,7 +638,7 @@ TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
     to_server02();
     snapshot(1, 1, GROUP_NOBODY, false);
     snapshot(1, 2, 0, false);
-    ck_assert_int_eq(group_of(1)->hold, GROUP_HOLD_EPOCH);
+    ck_assert_int_eq(group_of(1)->blocked, GROUP_BLOCKED_EPOCH);
     ck_refused(order(1, GROUP_CMD_RESUME, GROUP_NOBODY), "the lease store has to raise its epoch");
 }
 
@@ -676,7 +678,7 @@ TEST(a_frozen_group_stops_in_time_all_the_same)
     normal("at(22, cut('server01', 'store'))");
     group_of(0)->node[0].state = FSM_STANDBY; /* a bug */
     pass_to(21900);
-    ck_assert_int_eq(group_of(0)->hold, GROUP_HOLD_FROZEN);
+    ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_FROZEN);
     ck_assert(serves(0));
     pass_to(42000);
     ck_assert(!serves(0) && serves(1));
@@ -689,5 +691,6 @@ TEST(a_step_on_the_node_of_another_baton_is_caught)
 
     normal("");
     check_invariants(group_of(0), &fx, 0);
-    ck_assert_ptr_nonnull(strstr(group_of(0)->hold_why, "a step runs on a node that has a Baton"));
+    ck_assert_ptr_nonnull(
+        strstr(group_of(0)->blocked_why, "a step runs on a node that has a Baton"));
 }

@@ -4,7 +4,7 @@
  *
  * Each story is made from its seed alone. A failure names it: BATON_SEED=n runs only that
  * one, BATON_STORIES=n runs so many. */
-#include "fixtures/simulated/group_story.h"
+#include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
 #include <stdio.h>
@@ -16,7 +16,7 @@
 #define BOUND_MS    200000 /* to one node serving, once nothing is wrong any more */
 #define STEADY_MS   10000  /* for so long that node has to go on serving */
 
-static struct story s;
+static struct group_fixture s;
 static uint64_t seed, state;
 static int64_t epoch_seen;
 
@@ -45,16 +45,17 @@ static void give_up(const char *what)
     const struct group *g = s.group;
     int i;
 
-    story_say(
-        &s, "holder %s, hold %s, paused %d, move %s, row %d\n", group_node_name(g, g->owner),
-        group_hold_name(g->hold), g->paused, group_move_name(g->move.kind), group_decision(g)->id);
+    fixture_trace(
+        &s, "active node %s, hold %s, paused %d, move %s, row %d\n", group_node_name(g, g->owner),
+        group_blocked_name(g->blocked), g->paused, group_move_name(g->move.kind),
+        group_decision(g)->id);
     for (i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        story_say(
+        fixture_trace(
             &s, "%s %s: serves %d, seen %s %d times, fit %s, clear %d\n", n->name,
-            fsm_state_name(n->state), story_serves(&s, i), group_answer_name(n->serving),
-            n->serving_run, group_answer_name(n->fit), group_is_clear(n));
+            fsm_state_name(n->state), fixture_serves(&s, i), group_answer_name(n->running),
+            n->status_run, group_answer_name(n->healthy), group_is_clear(n));
     }
     puts(s.trace); /* longer than a message may be */
     fflush(stdout);
@@ -73,8 +74,8 @@ static void check_now(void)
     if (taking > 1) {
         give_up("two nodes take over at once");
     }
-    if (g->hold == GROUP_HOLD_FROZEN) {
-        give_up(g->hold_why);
+    if (g->blocked == GROUP_BLOCKED_FROZEN) {
+        give_up(g->blocked_why);
     }
     if (s.spins) {
         give_up("steps are begun and cancelled without end");
@@ -93,7 +94,7 @@ static void pass(int64_t ms)
     int64_t until = s.now_ms + ms;
 
     while (s.now_ms < until && !s.dead) {
-        story_pass(&s, 50);
+        fixture_pass(&s, 50);
         check_now();
     }
 }
@@ -101,15 +102,15 @@ static void pass(int64_t ms)
 static void boot(void)
 {
     s.now_ms += 50 + 50 * below(200);
-    story_say(&s, "-- boots at %lld\n", (long long)s.now_ms);
-    story_boot(&s);
-    s.looked_ms = s.now_ms - s.look_every_ms;
+    fixture_trace(&s, "-- boots at %lld\n", (long long)s.now_ms);
+    fixture_boot(&s);
+    s.looked_ms = s.now_ms - s.status_every_ms;
     check_now();
 }
 
 static void toggle_fault(int node)
 {
-    struct story_node *n = &s.node[node];
+    struct fixture_node *n = &s.node[node];
     const struct {
         bool *on;
         const char *name;
@@ -122,7 +123,7 @@ static void toggle_fault(int node)
     int i = below(COUNT(faults));
 
     *faults[i].on = !*faults[i].on;
-    story_say(&s, "-- server%02d: %s: %d\n", node + 1, faults[i].name, *faults[i].on);
+    fixture_trace(&s, "-- server%02d: %s: %d\n", node + 1, faults[i].name, *faults[i].on);
 }
 
 static void node_fault(int node)
@@ -130,7 +131,7 @@ static void node_fault(int node)
     static const char *const names[] = {"is cut off",   "loses its power", "reboots",
                                         "shuts down",   "starts slowly",   "queues a start",
                                         "has restarts", "has a listener",  "has another fence"};
-    struct story_node *n = &s.node[node];
+    struct fixture_node *n = &s.node[node];
     int fault = below(2 * COUNT(names));
 
     switch (fault) {
@@ -139,11 +140,11 @@ static void node_fault(int node)
         break;
     case 1:
     case 2:
-        story_power_off(&s, node);
+        fixture_power_off(&s, node);
         n->up = fault == 2;
         break;
     case 3:
-        story_set_serving(&s, node, false);
+        fixture_set_running(&s, node, false);
         n->dirty = false;
         n->stopped_at_shutdown = true;
         break;
@@ -166,22 +167,22 @@ static void node_fault(int node)
         toggle_fault(node);
         return;
     }
-    story_say(&s, "-- server%02d %s\n", node + 1, names[fault]);
+    fixture_trace(&s, "-- server%02d %s\n", node + 1, names[fault]);
 }
 
 static void well(int node)
 {
-    struct story_node *n = &s.node[node];
+    struct fixture_node *n = &s.node[node];
 
     n->stop_fails = n->stop_lies = n->start_fails = n->start_hangs = false;
     n->answer_lost = n->stop_hangs = n->sync_fails = false;
     n->start_ms = n->start_lost_ms = 0;
     n->listener = NULL;
     if (n->stopped_at_shutdown) {
-        story_power_off(&s, node);
+        fixture_power_off(&s, node);
     }
     n->up = true;
-    story_say(&s, "-- server%02d is well\n", node + 1);
+    fixture_trace(&s, "-- server%02d is well\n", node + 1);
 }
 
 /* The service, or one resource, changes its state without Baton. */
@@ -194,11 +195,11 @@ static void by_hand(int node)
         return;
     }
     if (chance(50)) {
-        story_set_serving(&s, node, story_stopped(&s, node));
-        story_say(&s, "-- server%02d serves: %d\n", node + 1, story_serves(&s, node));
+        fixture_set_running(&s, node, fixture_stopped(&s, node));
+        fixture_trace(&s, "-- server%02d serves: %d\n", node + 1, fixture_serves(&s, node));
     } else {
-        story_set_resource(&s, node, resource, to);
-        story_say(
+        fixture_set_resource(&s, node, resource, to);
+        fixture_trace(
             &s, "-- server%02d: %s is %s\n", node + 1, s.rules.resource[resource].name,
             group_resource_state_name(to));
     }
@@ -209,14 +210,15 @@ static void observe(int node)
     int probe = below(s.rules.n_probes);
     enum group_outcome outcome = (enum group_outcome)below(3);
 
-    story_say(&s, "-- server%02d: probe %d: %s\n", node + 1, probe, group_outcome_name(outcome));
-    story_observe(&s, node, probe, outcome, 3);
+    fixture_trace(
+        &s, "-- server%02d: probe %d: %s\n", node + 1, probe, group_outcome_name(outcome));
+    fixture_observe(&s, node, probe, outcome, 3);
 }
 
 static void pass_probes(void)
 {
     for (int i = 0; i < s.n_nodes; i++) {
-        story_observe(&s, i, 0, GROUP_OK, 2);
+        fixture_observe(&s, i, 0, GROUP_OK, 2);
     }
 }
 
@@ -224,7 +226,7 @@ static void propose_move(int node)
 {
     enum fsm_event on = chance(60) ? FSM_PROMOTE : FSM_RECLAIM;
 
-    story_propose(&s, node, on, "an eager policy", NULL);
+    fixture_propose(&s, node, on, "an eager policy", NULL);
 }
 
 static void command(int node)
@@ -238,8 +240,8 @@ static void command(int node)
     if (what == GROUP_CMD_PAUSE && chance(60)) {
         what = GROUP_CMD_RESUME;
     }
-    story_say(&s, "-- %s server%02d\n", group_command_name(what), node + 1);
-    story_order(&s, what, chance(70) ? node : GROUP_NOBODY, force, "a reason", NULL);
+    fixture_trace(&s, "-- %s server%02d\n", group_command_name(what), node + 1);
+    fixture_command(&s, what, chance(70) ? node : GROUP_NOBODY, force, "a reason", NULL);
 }
 
 static void pace(void)
@@ -255,9 +257,9 @@ static void pace(void)
 
 static void reload(void)
 {
-    s.rules.look_fall = 1 + below(3);
+    s.rules.status_fall = 1 + below(3);
     if (group_set_rules(s.group, &s.rules, NULL) == BATON_OK) {
-        story_say(&s, "-- other rules: %d looks\n", s.rules.look_fall);
+        fixture_trace(&s, "-- other rules: %d looks\n", s.rules.status_fall);
     }
 }
 
@@ -276,20 +278,20 @@ static void act(void)
     } else if (what < 40) {
         observe(node);
     } else if (what < 53) {
-        story_verdict(&s, node, verdicts[below(4)], "a verdict");
+        fixture_verdict(&s, node, verdicts[below(4)], "a verdict");
     } else if (what < 68) {
         propose_move(node);
     } else if (what < 80) {
         command(node);
     } else if (what < 85) {
         s.journal_full = !s.journal_full;
-        story_say(&s, "-- journal %s\n", s.journal_full ? "full" : "free");
+        fixture_trace(&s, "-- journal %s\n", s.journal_full ? "full" : "free");
     } else if (what < 90) {
         s.die_at_record = s.group->seq + 1 + below(12);
     } else if (what < 93) {
         pace();
     } else if (what < 97) {
-        story_remedy(&s, node, below(s.rules.n_remedies), NULL);
+        fixture_remediation(&s, node, below(s.rules.n_remediations), NULL);
     } else if (what < 98) {
         reload();
     } else {
@@ -304,7 +306,7 @@ static void heal(void)
 {
     int i;
 
-    story_say(&s, "-- all faults are over at %lld\n", (long long)s.now_ms);
+    fixture_trace(&s, "-- all faults are over at %lld\n", (long long)s.now_ms);
     s.journal_full = s.veto = false;
     s.die_at_record = 0;
     s.look_ms = s.write_ms = s.late_ms = 0;
@@ -312,7 +314,7 @@ static void heal(void)
     for (i = 0; i < s.group->n_nodes; i++) {
         well(i);
         s.node[i].fence_outcome = GROUP_OK;
-        story_verdict(&s, i, GROUP_YES, "all well");
+        fixture_verdict(&s, i, GROUP_YES, "all well");
     }
     if (s.dead) {
         boot();
@@ -325,13 +327,13 @@ static void operate(void)
     int i;
 
     if (s.group->paused) {
-        story_order(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
+        fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
     }
-    for (i = 0; i < s.group->n_nodes && s.group->hold == GROUP_HOLD_TWO_SERVE; i++) {
+    for (i = 0; i < s.group->n_nodes && s.group->blocked == GROUP_BLOCKED_SPLIT_BRAIN; i++) {
         if (!first) {
-            story_set_serving(&s, i, false);
+            fixture_set_running(&s, i, false);
         }
-        first = first && story_stopped(&s, i);
+        first = first && fixture_stopped(&s, i);
     }
 }
 
@@ -340,12 +342,12 @@ static void sane_policy(void)
     const struct group *g = s.group;
     int i;
 
-    if (g->owner != GROUP_NOBODY && g->node[g->owner].fit != GROUP_NO) {
+    if (g->owner != GROUP_NOBODY && g->node[g->owner].healthy != GROUP_NO) {
         return;
     }
     for (i = 0; i < g->n_nodes; i++) {
-        if (g->node[i].state == FSM_STANDBY && g->node[i].fit == GROUP_YES) {
-            story_propose(&s, i, FSM_PROMOTE, "the holder is not fit", NULL);
+        if (g->node[i].state == FSM_STANDBY && g->node[i].healthy == GROUP_YES) {
+            fixture_propose(&s, i, FSM_PROMOTE, "the active node is not healthy", NULL);
             return;
         }
     }
@@ -354,14 +356,14 @@ static void sane_policy(void)
 static bool all_is_well(void)
 {
     const struct group *g = s.group;
-    int i, serving = 0;
+    int i, running = 0;
 
     for (i = 0; i < g->n_nodes; i++) {
-        serving += !story_stopped(&s, i);
+        running += !fixture_stopped(&s, i);
     }
-    return serving == 1 && g->owner != GROUP_NOBODY && story_serves(&s, g->owner) &&
-           g->node[g->owner].state == FSM_ACTIVE && g->hold == GROUP_HOLD_NONE && !g->paused &&
-           !group_is_busy(g);
+    return running == 1 && g->owner != GROUP_NOBODY && fixture_serves(&s, g->owner) &&
+           g->node[g->owner].state == FSM_ACTIVE && g->blocked == GROUP_BLOCKED_NONE &&
+           !g->paused && !group_is_busy(g);
 }
 
 static void must_recover(void)
@@ -375,8 +377,8 @@ static void must_recover(void)
         pass(500);
         for (i = 0; i < s.group->n_nodes; i++) {
             s.node[i].up = true; /* what was fenced is switched on again */
-            story_order(&s, GROUP_CMD_MAINTAINED, i, false, NULL, NULL);
-            story_verdict(&s, i, GROUP_YES, "all well");
+            fixture_command(&s, GROUP_CMD_MAINTAINED, i, false, NULL, NULL);
+            fixture_verdict(&s, i, GROUP_YES, "all well");
         }
         if (!all_is_well()) {
             well_since = GROUP_NEVER_MS;
@@ -399,7 +401,7 @@ static void tell(uint64_t number)
     seed = state = number;
     epoch_seen = 0;
     n_nodes = 2 + below(2);
-    story_begin(&s, n_nodes);
+    fixture_begin(&s, n_nodes);
     s.steps_in_trace = true;
     s.rules.n_fences = chance(50);
     s.has_share = chance(50);
@@ -413,9 +415,9 @@ static void tell(uint64_t number)
     pace();
     i = below(n_nodes + 1);
     if (i < n_nodes) {
-        story_set_serving(&s, i, true);
+        fixture_set_running(&s, i, true);
     }
-    story_boot(&s);
+    fixture_boot(&s);
     pass_probes();
     if (chance(80)) {
         pass(15000);

@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* One server: seen and serving, with parts, stopped; unseen, and confirmed out before or not. */
+/* One server: seen and serving, with parts, stopped; unseen, and confirmed stopped before or not.
+ */
 static const struct situation_server kinds[] = {
     {.seen = true, .serves = true},
     {.seen = true, .serves = true, .badly = true},
@@ -35,8 +36,8 @@ static const char *words(const struct situation *now, const struct decision_row 
     int i;
 
     used = (size_t)snprintf(
-        text, sizeof text, "row %d; holder %d, target %d, stuck %d, worked %d, leaves %d", row->id,
-        now->owner, now->target, now->stuck, now->worked, now->leaves);
+        text, sizeof text, "row %d; active node %d, target %d, stuck %d, worked %d, leaves %d",
+        row->id, now->owner, now->target, now->stuck, now->worked, now->leaves);
     for (i = 0; i < now->n_servers; i++) {
         const struct situation_server *s = &now->server[i];
 
@@ -81,7 +82,7 @@ static void hold_never_two(const struct situation *now, const struct decision_ro
 /* Somebody could be started, and nobody else can be serving. */
 static void hold_never_none(const struct situation *now, const struct decision_row *row)
 {
-    bool waits = row->order == DECISION_WAIT || row->order == DECISION_TELL;
+    bool waits = row->order == DECISION_WAIT || row->order == DECISION_NOTIFY;
     int i;
 
     if (!waits || now->busy || now->unsure || now->paused) {
@@ -191,7 +192,7 @@ TEST(where_nobody_serves_the_best_place_is_started)
     gives(&now, 80, 1);
     now.server[1].fails = 1;
     gives(&now, 80, 0);
-    now.server[0].badly = true; /* not fit */
+    now.server[0].badly = true; /* not healthy */
     gives(&now, 80, 2);
     now.target = 1;
     gives(&now, 80, 1);

@@ -209,14 +209,14 @@ TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
     up(0, "service", false);
     inject(SIM_REFUSE_START, 0);
     sim_run(sim, 100000);
-    ck_has("server02 Standby → FailingOver: server01 unfit for");
+    ck_has("server02 Standby → FailingOver: server01 unhealthy for");
     ck_has("imap failed 3 times: connection refused");
     ck_has("server02 FailingOver → Active");
     ck_owner(1);
     inject(SIM_OBEY, 0);
     up(0, "service", true);
     sim_run(sim, 600000);
-    ck_why("server01 fit for");
+    ck_why("server01 healthy for");
     sim_run(sim, 800000);
     ck_has("server01 FailingBack → Active");
     ck_owner(0);
@@ -275,7 +275,7 @@ TEST(postfix_moves_when_the_share_fails_on_the_owner_alone)
     start_hot();
     up(0, "share", false);
     sim_run(sim, 200000);
-    ck_has("server02 Standby → FailingOver: server01 unfit for");
+    ck_has("server02 Standby → FailingOver: server01 unhealthy for");
     ck_owner(1);
     tear_down();
 }

@@ -111,13 +111,14 @@ TEST_EACH(in_fit, COUNT(bombs))
         bombs[_i].body);
     fake_load(fake_with(keys));
     for (int i = 0; i < 2; i++) {
-        enum baton_err err = policy_fit(fake_policy, 0, &verdict, &fake_error);
+        enum baton_err err = policy_health(fake_policy, 0, &verdict, &fake_error);
 
         ck_assert_msg(err == BATON_LIMIT || err == BATON_INVALID, "%s: %d", bombs[_i].name, err);
-        check_clean(_i, i == 0 ? "in fit" : "in fit again", fake_error.text);
+        check_clean(_i, i == 0 ? "in fit" : "in healthy again", fake_error.text);
         /* The host is as good as new. */
         ck_assert_msg(
-            policy_fit(fake_policy, 1, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
+            policy_health(fake_policy, 1, &verdict, &fake_error) == BATON_OK, "%s",
+            fake_error.text);
         ck_assert_int_eq(verdict.answer, GROUP_YES);
     }
 }
@@ -198,7 +199,7 @@ TEST(a_name_for_the_simulator_outlives_its_table)
                         "kept.thing = ('service:'):rep(9) .. 'db' return kept end)() },\n"
                         "health = function() kept.thing = nil local s = ('x'):rep(9000)\n"
                         "for i = 1, 900 do local more = s .. i end return true end"));
-    ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_OK);
+    ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_OK);
     ck_assert_ptr_nonnull(strstr(policy_table(fake_policy)->resource[0].thing, "service:db"));
 }
 
@@ -376,13 +377,13 @@ TEST(a_verdict_that_breaks_a_limit_is_not_asked_for_at_once)
 
     fake_load(fake_with("health = function(node) while true do end end"));
     fake_metered = true;
-    ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
     entries = fake_policy->limits.entries;
-    ck_assert_int_eq(policy_fit(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_eq(policy_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "budget"));
     ck_assert_int_eq(fake_policy->limits.entries, entries);
     fake_until(fake.now_ms + 2000);
-    ck_assert_int_eq(policy_fit(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_eq(policy_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
     ck_assert_int_eq(fake_policy->limits.entries, entries + 1);
     fake_metered = false;
 }

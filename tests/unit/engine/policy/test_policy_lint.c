@@ -115,7 +115,7 @@ static const char *policy_with(const char *keys)
         "return policy {\n"
         "defaults = false,\n"
         "settle = 5,\n"
-        "look_deadline = 4,\n"
+        "status_deadline = 4,\n"
         "%s\n",
         keys);
     for (i = 0; i < sizeof usual / sizeof usual[0]; i++) {
@@ -140,16 +140,18 @@ static const struct {
     {"probes = { smtp = probe.smtp { fall = 1 } },", "test.lua:9: ", "probe smtp: with fall = 1"},
     {"probes = { smtp = probe.smtp {},\n imap = probe.imap {} },",
      "test.lua:10: ", "probe imap: neither health nor a guard or remediation ever reads it"},
-    {"look_fall = 1,", "test.lua:6: ", "look_fall = 1"},
+    {"status_fall = 1,", "test.lua:6: ", "status_fall = 1"},
     {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(0) } "
      "},",
-     "test.lua:10: ", "this failback is wanted (\"server01 preferred, fit for 0 s\") as soon as"},
+     "test.lua:10: ",
+     "this failback is wanted (\"server01 preferred, healthy for 0 s\") as soon as"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = function() return true end } "
      "},",
-     "test.lua:9: ", "this failover is wanted (\"the guard holds\") although the holder serves"},
+     "test.lua:9: ",
+     "this failover is wanted (\"the guard holds\") although the active node serves"},
     {"remediation = {\n{ when = function(node) return node.smtp.failed end, run = up,\n"
      "attempts = 3, within = 20 } },",
-     "test.lua:3: ", "remedy up: 3 attempts of up to 10 s do not fit into within = 20"},
+     "test.lua:3: ", "remediation up: 3 attempts of up to 10 s do not fit into within = 20"},
     {"resources = kind { status = function() return state(tcp { host = 'x', port = 25 }) end },",
      "test.lua:6: ",
      "a status says \"stopped\" if only a port does not answer, which does not count"},
@@ -178,7 +180,7 @@ static const struct {
     {"remediation = { { run = up, when = function(node)\nreturn not node.smtp end } },",
      "10: node.smtp is the probe"},
     {"transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
-     "return node.smtp and group.holder ~= nil and group.holder.fit==false end } },",
+     "return node.smtp and group.active_node ~= nil and group.active_node.healthy==false end } },",
      "10: node.smtp is the probe"},
     {"probes = { smtp = probe.smtp { port = 500,\ntimeout = 500 } },",
      "10: timeout: 500 looks like milliseconds, but times are in seconds, so this is about 8 "
@@ -288,12 +290,12 @@ static const char *const fine[] = {
     /* read by what comes after another one has failed */
     "probes = { smtp = probe.smtp {}, imap = probe.imap {}, pop = probe.pop3 {} },\n"
     "health = function(node) return node.smtp.ok and node.imap.ok and node.pop.ok end,",
-    /* read by a guard only, and only while the owner is unfit */
+    /* read by a guard only, and only while the owner is unhealthy */
     "probes = { smtp = probe.smtp {}, lan = probe.tcp { port = 1, fall = 1 } },\n"
     "transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
-    "  local holder = group.holder\n"
-    "  return holder ~= nil and holder.fit==false and not node.lan.failed end } },",
-    /* read by a remedy, and not by its status */
+    "  local holder = group.active_node\n"
+    "  return holder ~= nil and holder.healthy==false and not node.lan.failed end } },",
+    /* read by a remediation, and not by its status */
     "probes = { smtp = probe.smtp {}, disk = probe.custom { run = run } },\n"
     "remediation = { { when = function(node) return node.disk.value > 9 end, run = up } },",
     /* without fit all probes count */
@@ -303,7 +305,7 @@ static const char *const fine[] = {
     /* "can't say" for an unknown probe needs no return */
     "health = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
     /* a probe that is kept in a variable, and not always read */
-    "health = function(node) local smtp = node.smtp return not node.holds or smtp.ok end,",
+    "health = function(node) local smtp = node.smtp return not node.owns_group or smtp.ok end,",
     /* long times in whole minutes or hours */
     "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
     "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(18000) } "
@@ -374,7 +376,7 @@ TEST_EACH(the_default_policy_gets_no_warning, COUNT(elements))
 TEST(the_same_policy_gets_the_same_words)
 {
     char first[sizeof said];
-    const char *text = policy_with("look_fall = 1,\n"
+    const char *text = policy_with("status_fall = 1,\n"
                                    "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
                                    "probe.smtp { fall = 1 } },");
 

@@ -21,10 +21,10 @@ TEST(reads_the_table)
               "  attempts = 2, retry = 0.5 }\n"
               "return policy {\n"
               "  probes = { web = probe.http { path = '/x', port = 81, every = 5 },\n"
-              "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'holder' },\n"
+              "    smtp = probe.smtp { timeout = 0.5, fall = 2, rise = 1, on = 'active' },\n"
               "    far = probe.tcp { port = 99, via = 'floating' },\n"
               "    own = probe.custom { run = function() return true end } },\n"
-              "  defaults = false, status_every = 4, look_deadline = 2,\n"
+              "  defaults = false, status_every = 4, status_deadline = 2,\n"
               "  remediation = { { when = function() end, run = stop, attempts = 4, within = 9,\n"
               "    on = 'any' } },\n"
               "  transitions = {\n"
@@ -32,7 +32,7 @@ TEST(reads_the_table)
               "    { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(2) } },\n"
               "  resources = { require('systemd').unit { 'db', stop_timeout = 7 } },\n"
               "  fence = { stop }, settle = 0, "
-              "look_fall = 1 }");
+              "status_fall = 1 }");
     table = policy_table(fake_policy);
     ck_assert_int_eq(table->rules.n_probes, 4);
     ck_assert_str_eq(table->rules.probe[0].name, "far");
@@ -51,16 +51,16 @@ TEST(reads_the_table)
     ck_assert_str_eq(request.u.mail.host, "fd00::12");
     request = policy_probe_request(fake_policy, 3, 1);
     ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
-    ck_assert_int_eq(table->look_every_ms, 4000);
-    ck_assert_int_eq(table->rules.look_deadline_ms, 2000);
+    ck_assert_int_eq(table->status_every_ms, 4000);
+    ck_assert_int_eq(table->rules.status_deadline_ms, 2000);
     ck_assert_str_eq(table->rules.fence[0].name, "halt");
     ck_assert_int_eq(table->rules.fence[0].deadline_ms, 3000);
     ck_assert_int_eq(table->rules.fence[0].retry_ms, 500);
     ck_assert_int_eq(table->rules.n_resources, 1);
     ck_assert_str_eq(table->rules.resource[0].name, "db");
     ck_assert_int_eq(table->rules.resource[0].stop_timeout_ms, 7000);
-    ck_assert_int_eq(table->rules.remedy[0].attempts_max, 4);
-    ck_assert(table->rules.remedy[0].on_any);
+    ck_assert_int_eq(table->rules.remediation[0].attempts_max, 4);
+    ck_assert(table->rules.remediation[0].on_any);
     ck_assert_int_eq(table->rules.n_fences, 1);
     ck_assert_int_eq(table->n_transitions, 2);
     ck_assert_int_eq(table->transition[0].on, FSM_PROMOTE);
@@ -120,11 +120,11 @@ static const struct refusal refusals[] = {
     {"error()", "test.lua:1:", "with a nil instead of a text"},
     {"error(setmetatable({}, { __tostring = function() error 'x' end }))", "test.lua:1:", "table"},
     {"\nexec { command = { 'id' } }", "test.lua:2:", "not in the policy file itself"},
-    {"\nreturn holder_unfit_fr(6)", "test.lua:2:", "there is no \"holder_unfit_fr\""},
+    {"\nreturn active_unhealthy_fr(6)", "test.lua:2:", "there is no \"active_unhealthy_fr\""},
     {"require 'nowhere'", "test.lua:1:", "there is no lua/nowhere.lua"},
     {"require '../x'", "test.lua:1:", "not a module name"},
     {"require 'again'", "lua/again.lua:1:", "requires itself"},
-    {"return group.holder", "test.lua:1:", "nothing has been observed yet"},
+    {"return group.active_node", "test.lua:1:", "nothing has been observed yet"},
     {"group.name = 'x'", "test.lua:1:", "read-only"},
     {"\nsecret 'other'", "test.lua:2:", "no secret \"other\""},
     {"\nreturn probe.ftp {}", "test.lua:2:", "no probe.ftp; there are: address, alert, clock"},
@@ -174,7 +174,7 @@ static const struct refusal bad_keys[] = {
     {"probes = {\n a = probe.tcp { port = 1, every = 0/0 } }", "test.lua:5:", "at least"},
     {"probes = {\n a = probe.tcp { port = 1, fall = 1.5 } }", "test.lua:5:", "whole number"},
     {"probes = {\n a = probe.tcp { port = 1, on = 'moon' } }",
-     "test.lua:5:", "there are: all, holder, others"},
+     "test.lua:5:", "there are: all, active, others"},
     {"probes = {\n state = probe.tcp { port = 1 } }", "test.lua:5:", "field of that name"},
     {"probes = {\n exec = probe.tcp { port = 1 } }", "test.lua:5:", "field of that name"},
     {"probes = { ['A b'] = probe.tcp { port = 1 } }", "test.lua:4:", "small letter"},
@@ -182,7 +182,7 @@ static const struct refusal bad_keys[] = {
     {"probes = { probe.tcp { port = 1 } }", "test.lua:4:", "wants a name"},
     {"fence = { function() end }", "test.lua:4:", "item 1 is a function, not an action"},
     {"fence = {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
-    {"fence = {\naction { name = 'x' } }", "test.lua:5:", "neither run nor look"},
+    {"fence = {\naction { name = 'x' } }", "test.lua:5:", "neither run nor status"},
     {"fence = {\naction { run = 5 } }", "test.lua:5:", "run wants a function"},
     {"probes = { a = probe.exec { command = { 'true' }, every = 0.01 },\n"
      "b = probe.custom { run = function() end, every = 0.05 } }",
@@ -193,7 +193,7 @@ static const struct refusal bad_keys[] = {
     {"resources = require('address').floating(),\n"
      "remediation = {\n{ on = 'any', when = function() end,\n"
      "run = action { effect = 'address.add', run = function() end } } }",
-     "test.lua:6:", "two would serve; say on = \"holder\""},
+     "test.lua:6:", "two would serve; say on = \"active\""},
     {"health = true", "test.lua:2:", "health wants a function"},
     {"start = {}", "test.lua:2:", "no key 'start': list what"},
     {"stop = {}", "test.lua:2:", "no key 'stop': list what"},
@@ -202,8 +202,8 @@ static const struct refusal bad_keys[] = {
     {"own = {}", "test.lua:2:", "no key 'own': give"},
     {"needed = {}", "test.lua:2:", "no key 'needed': list these"},
     {"controls = {}", "test.lua:2:", "no key 'controls': list"},
-    {"fit = {}", "test.lua:2:", "no key 'fit': write health"},
-    {"remedies = {}", "test.lua:2:", "no key 'remedies': write remediation"},
+    {"healthy = {}", "test.lua:2:", "no key 'healthy': write health"},
+    {"remediations = {}", "test.lua:2:", "no key 'remediations': write remediation"},
     {"fence = {\naction { undo = nothing } }", "test.lua:5:", "an action has no key 'undo'"},
 };
 

@@ -14,13 +14,13 @@ static int64_t entries(void)
     return policy_usage(fake_policy).entries;
 }
 
-/* How often the policy was entered to say whether `node` is fit; `verdict` has the word. */
-static int fit(int node)
+/* How often the policy was entered to say whether `node` is healthy; `verdict` has the word. */
+static int healthy(int node)
 {
     int64_t before = entries();
 
     ck_assert_msg(
-        policy_fit(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
+        policy_health(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
     return (int)(entries() - before);
 }
 
@@ -39,7 +39,7 @@ static int when(int node)
     int64_t before = entries();
 
     ck_assert_msg(
-        policy_remedy_when(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK, "%s",
+        policy_remediation_when(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK, "%s",
         fake_error.text);
     return (int)(entries() - before);
 }
@@ -64,14 +64,14 @@ TEST(what_reads_the_same_is_not_asked_again)
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "health = function(node) return node.smtp.ok, 'as smtp says' end"));
     fake_probe(0, 0, GROUP_OK, 2, "fine");
-    ck_assert_int_eq(fit(0), 1);
-    ck_assert_int_eq(fit(0), 0);
+    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(healthy(0), 0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert_str_eq(verdict.why, "as smtp says");
     fake_probe(0, 0, GROUP_OK, 3, "as fine as before");
-    ck_assert_int_eq(fit(0), 0); /* it read neither run nor detail */
+    ck_assert_int_eq(healthy(0), 0); /* it read neither run nor detail */
     fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
@@ -81,11 +81,11 @@ TEST(each_node_is_judged_by_itself)
                         "health = function(node) return node.smtp.ok, node.name end"));
     fake_probe(0, 0, GROUP_OK, 2, "");
     fake_probe(1, 0, GROUP_FAIL, 3, "");
-    ck_assert_int_eq(fit(0), 1);
-    ck_assert_int_eq(fit(1), 1);
-    ck_assert_int_eq(fit(0), 0);
+    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(healthy(1), 1);
+    ck_assert_int_eq(healthy(0), 0);
     ck_assert_str_eq(verdict.why, "server01");
-    ck_assert_int_eq(fit(1), 0);
+    ck_assert_int_eq(healthy(1), 0);
     ck_assert_str_eq(verdict.why, "server02");
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
@@ -97,18 +97,18 @@ TEST(the_probes_that_have_failed_are_named)
                         "    return true, 'failed: ' .. table.concat(node.failed_probes, ' ')\n"
                         "end"));
     fake_probe(0, 0, GROUP_OK, 2, "");
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_str_eq(verdict.why, "failed: ");
     fake_probe(0, 1, GROUP_FAIL, 3, "");
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_str_eq(verdict.why, "failed: smtp");
     fake_probe(0, 0, GROUP_FAIL, 3, "");
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_str_eq(verdict.why, "failed: imap smtp");
     fake_probe(0, 0, GROUP_FAIL, 4, "");
-    ck_assert_int_eq(fit(0), 0);
+    ck_assert_int_eq(healthy(0), 0);
     fake_group->node[0].health[1].resting = true;
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_str_eq(verdict.why, "failed: imap");
 }
 
@@ -125,11 +125,11 @@ TEST(a_reason_made_of_the_probes_follows_them)
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "health = function(node) return node.smtp.ok end"));
     fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
-    ck_assert_int_eq(fit(0), 0);
+    ck_assert_int_eq(healthy(0), 0);
     fake_probe(0, 0, GROUP_FAIL, 3, "no answer");
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: no answer");
 }
 
@@ -138,8 +138,8 @@ static const char *const fields[] = {
     "node.smtp.ok",      "node.smtp.failed",  "node.smtp.unknown", "node.smtp.status",
     "node.smtp.latency", "node.smtp.value",   "node.smtp.detail",  "node.smtp.run",
     "node.smtp.last",    "node.smtp.resting", "node.state",        "node.state_why",
-    "node.fit",          "node.fit_why",      "node.serving",      "node.serving_why",
-    "node.out",          "node.holds",        "group.holder",      "group.epoch",
+    "node.healthy",      "node.health_why",   "node.running",      "node.status_why",
+    "node.clear",        "node.owns_group",   "group.active_node", "group.epoch",
     "group.paused",      "#group.moves"};
 
 TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
@@ -162,9 +162,9 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
     snprintf(health->detail, sizeof health->detail, "fine");
     node->state = FSM_STANDBY;
     snprintf(node->state_why, sizeof node->state_why, "fit");
-    node->fit = node->serving = GROUP_YES;
-    snprintf(node->fit_why, sizeof node->fit_why, "fit");
-    snprintf(node->serving_why, sizeof node->serving_why, "seen");
+    node->healthy = node->running = GROUP_YES;
+    snprintf(node->health_why, sizeof node->health_why, "fit");
+    snprintf(node->status_why, sizeof node->status_why, "seen");
     node->belief = GROUP_CLEAR;
     fake_group->owner = 1;
     fake_group->epoch = 3;
@@ -174,7 +174,7 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
 }
 
 static const char *const ages[] = {
-    "node.fit_for", "node.state_for", "node.smtp.since_for", "node.smtp.seen_for"};
+    "node.health_for", "node.state_for", "node.smtp.since_for", "node.smtp.seen_for"};
 
 TEST_EACH(an_age_is_kept_as_long_as_the_clock_stands, COUNT(ages))
 {
@@ -203,8 +203,8 @@ TEST(when_to_ask_again_is_counted_from_now)
 
 TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second)
 {
-    load_guard("function(node) return node.fit_for >= 1.5, 'soon', 1.5 - node.fit_for end");
-    fake_group->node[0].fit_since_ms = fake_group->now_ms;
+    load_guard("function(node) return node.health_for >= 1.5, 'soon', 1.5 - node.health_for end");
+    fake_group->node[0].health_since_ms = fake_group->now_ms;
     ck_assert_int_eq(guard(0), 1);
     fake_group->now_ms += 999;
     ck_assert_int_eq(guard(0), 0);
@@ -215,7 +215,7 @@ TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second)
     fake_group->now_ms += 1;
     ck_assert_int_eq(guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
-    fake_group->node[0].fit_since_ms = fake_group->now_ms; /* the age begins anew */
+    fake_group->node[0].health_since_ms = fake_group->now_ms; /* the age begins anew */
     ck_assert_int_eq(guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
@@ -244,10 +244,10 @@ TEST_EACH(who_asks_for_time_or_chance_or_logs_is_asked_each_time, COUNT(never))
 TEST(what_a_task_leaves_behind_is_seen)
 {
     fake_load(LEAVES(""));
-    fit(0);
+    healthy(0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     fake_task(POLICY_PROBE, 0, 1, 5000);
-    fit(0);
+    healthy(0);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
@@ -257,14 +257,14 @@ TEST(a_task_under_way_counts_too)
     struct policy_task *task;
 
     fake_load(LEAVES(""));
-    fit(0);
+    healthy(0);
     task = policy_run(
         fake_policy, POLICY_PROBE, 0, 1, fake.now_ms + 5000, fake_done, &end, &fake_error);
     ck_assert_ptr_nonnull(task);
-    ck_assert_int_eq(fit(0), 1);
-    ck_assert_int_eq(fit(0), 0);
+    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(healthy(0), 0);
     fake_idle();
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
@@ -272,9 +272,9 @@ TEST(a_task_under_way_counts_too)
 TEST(what_is_pure_makes_nobody_ask_again)
 {
     fake_load(LEAVES("pure = true, "));
-    fit(0);
+    healthy(0);
     fake_task(POLICY_PROBE, 0, 1, 5000);
-    ck_assert_int_eq(fit(0), 0);
+    ck_assert_int_eq(healthy(0), 0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
 
@@ -288,7 +288,7 @@ TEST(pure_is_true_or_false)
         fake_error.text);
 }
 
-TEST(a_remedy_is_remembered_like_the_others)
+TEST(a_remediation_is_remembered_like_the_others)
 {
     fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
                         "remediation = { { run = nothing, when = function(node)\n"
@@ -330,6 +330,6 @@ TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
     for (int i = 0; i < 20; i++) {
         fake_probe(0, i, GROUP_OK, 3, "");
     }
-    ck_assert_int_eq(fit(0), 1);
-    ck_assert_int_eq(fit(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(healthy(0), 1);
 }

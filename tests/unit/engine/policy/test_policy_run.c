@@ -20,7 +20,7 @@ static struct policy_verdict fit_of(int node)
     struct policy_verdict verdict;
 
     ck_assert_msg(
-        policy_fit(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
+        policy_health(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
     return verdict;
 }
 
@@ -102,19 +102,20 @@ TEST(a_guard_says_when_to_ask_again)
                         "when = active_unhealthy_for(6) } }"));
     fake_group->owner = 0;
     fake_group->now_ms = 10000;
-    fake_group->node[0].fit = GROUP_NO;
-    fake_group->node[0].fit_since_ms = 6000;
-    snprintf(fake_group->node[0].fit_why, GROUP_TEXT_MAX, "smtp failed");
+    fake_group->node[0].healthy = GROUP_NO;
+    fake_group->node[0].health_since_ms = 6000;
+    snprintf(fake_group->node[0].health_why, GROUP_TEXT_MAX, "smtp failed");
     ck_assert_int_eq(policy_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
     ck_assert_int_eq(verdict.again_ms, 12000);
-    ck_assert_msg(strstr(verdict.why, "server01 unfit for 4 s of 6 s") != NULL, "%s", verdict.why);
+    ck_assert_msg(
+        strstr(verdict.why, "server01 unhealthy for 4 s of 6 s") != NULL, "%s", verdict.why);
     fake_group->now_ms = 12000;
     ck_assert_int_eq(policy_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
 
-TEST(a_remedy_is_called_for_with_its_reason)
+TEST(a_remediation_is_called_for_with_its_reason)
 {
     struct policy_verdict verdict;
 
@@ -122,7 +123,7 @@ TEST(a_remedy_is_called_for_with_its_reason)
                         "remediation = { { when = function(n) return n.smtp.failed end,\n"
                         "run = function() end } }"));
     fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(policy_remedy_when(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
+    ck_assert_int_eq(policy_remediation_when(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
 }
@@ -133,7 +134,7 @@ TEST(a_broken_verdict_is_an_error_each_time)
 
     fake_load(fake_with("health = function(node)\n return node.smtp.ok end"));
     for (int i = 0; i < 3; i++) {
-        ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
+        ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
         ck_assert_msg(
             strncmp(fake_error.text, "test.lua:5: a node has no 'smtp'", 32) == 0, "%s",
             fake_error.text);
@@ -145,7 +146,7 @@ TEST(a_verdict_may_not_wait)
     struct policy_verdict verdict;
 
     fake_load(fake_with("health = function(node)\n sleep(1) return true end"));
-    ck_assert_int_eq(policy_fit(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
+    ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
     ck_assert_msg(
         strncmp(fake_error.text, "test.lua:5: sleep waits", 23) == 0, "%s", fake_error.text);
     ck_assert_int_eq(fake.started, 0);
@@ -278,8 +279,8 @@ TEST(what_an_action_asks_for_is_marked)
     } rows[] = {
         {POLICY_RESOURCE_STOP, true, false}, {POLICY_RESOURCE_KILL, true, false},
         {POLICY_RESOURCE_START, true, true}, {POLICY_FENCE, true, false},
-        {POLICY_REMEDY, true, true},         {POLICY_PROBE, false, false},
-        {POLICY_SERVING, false, false},
+        {POLICY_REMEDIATION, true, true},    {POLICY_PROBE, false, false},
+        {POLICY_STATUS, false, false},
     };
     size_t i;
 
@@ -329,7 +330,7 @@ TEST(an_action_that_is_already_so_is_not_run)
     struct fake_end end;
 
     fake_load(fake_with("fence = { action { run = function() error 'ran' end,\n"
-                        "look = function(node) return node:exec { command = { 'ok' } } end } }"));
+                        "status = function(node) return node:exec { command = { 'ok' } } end } }"));
     end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "already done");
@@ -340,7 +341,7 @@ TEST(an_action_waits_until_a_look_sees_it)
     struct fake_end end;
 
     fake_load(fake_with("fence = { action { run = function() end,\n"
-                        "look = function() return now() >= 3, 'coming' end } }"));
+                        "status = function() return now() >= 3, 'coming' end } }"));
     end = fake_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_int_ge(end.at_ms, 3000);
@@ -352,7 +353,7 @@ TEST(what_an_action_waited_for_is_said)
     struct fake_end end;
 
     fake_load(fake_with("fence = { action { run = function() end,\n"
-                        "look = function() return false, 'port 25 is shut' end } }"));
+                        "status = function() return false, 'port 25 is shut' end } }"));
     end = fake_task(POLICY_FENCE, 0, 0, 2000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end.detail, "timed out after 2 s: waits: port 25 is shut");
@@ -408,8 +409,8 @@ static void load_status(const char *body)
 TEST(the_status_is_that_of_the_resources)
 {
     load_status("return node.name == 'server01' and 'running' or 'stopped'");
-    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 0, 1000).result.outcome, GROUP_OK);
-    ck_assert_int_eq(fake_task(POLICY_SERVING, 0, 1, 1000).result.outcome, GROUP_FAIL);
+    ck_assert_int_eq(fake_task(POLICY_STATUS, 0, 0, 1000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_task(POLICY_STATUS, 0, 1, 1000).result.outcome, GROUP_FAIL);
 }
 
 /* A service that recovers from a crash for minutes answers nobody, and works on its data. */
@@ -418,7 +419,7 @@ TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
     struct fake_end end;
 
     load_status("return tcp { host = 'x', port = 1 }.ok and 'running' or 'stopped'");
-    end = fake_task(POLICY_SERVING, 0, 0, 1000);
+    end = fake_task(POLICY_STATUS, 0, 0, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "a silent port proves nothing");
     ck_assert_ptr_null(end.result.status);

@@ -75,14 +75,15 @@ static void ask_neighbour(char *text)
     for (int node = 0; node < 2; node++) {
         struct fake_end end;
 
-        ck_assert_msg(policy_fit(neighbour, node, &verdict, &error) == BATON_OK, "%s", error.text);
+        ck_assert_msg(
+            policy_health(neighbour, node, &verdict, &error) == BATON_OK, "%s", error.text);
         note(text, "fit", verdict.answer, verdict.why);
         ck_assert_msg(
             policy_guard(neighbour, 0, node, &verdict, &error) == BATON_OK, "%s", error.text);
         note(text, "guard", verdict.answer, verdict.why);
         end = fake_task(POLICY_PROBE, 0, node, 5000);
         note(text, "probe", end.result.outcome, end.detail);
-        end = fake_task(POLICY_SERVING, 0, node, 5000);
+        end = fake_task(POLICY_STATUS, 0, node, 5000);
         note(text, "serving", end.result.outcome, end.detail);
         end = fake_task(POLICY_RESOURCE_START, 0, node, 5000);
         note(text, "start", end.result.outcome, end.detail);
@@ -207,7 +208,7 @@ static void run_verdicts(const struct script *s)
 
     for (int i = 0; i < 2; i++) {
         int64_t began_ns = fake_meter_ns();
-        enum baton_err err = i == 0 ? policy_fit(fake_policy, 0, &verdict, &fake_error)
+        enum baton_err err = i == 0 ? policy_health(fake_policy, 0, &verdict, &fake_error)
                                     : policy_guard(fake_policy, 0, 0, &verdict, &fake_error);
 
         fake_held(began_ns);
@@ -224,9 +225,7 @@ static void run_tasks(const struct script *s)
         enum policy_entry entry;
         const char *where;
     } places[] = {
-        {POLICY_PROBE, "in a probe"},
-        {POLICY_SERVING, "in a status"},
-        {POLICY_FENCE, "in a fence"}};
+        {POLICY_PROBE, "in a probe"}, {POLICY_STATUS, "in a status"}, {POLICY_FENCE, "in a fence"}};
 
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         struct fake_end end = fake_task(places[i].entry, 0, 0, 3000);

@@ -56,7 +56,7 @@ TEST(reads_checks_and_steps)
         "cluster = { check { name = 'service', run = function() return true, 'runs' end } },\n"
         "init = { step { name = 'folder', on = 'primary', deadline = 7200, plan = function() "
         "return {} end,\n"
-        "    run = function() end, look = function() end, undo = function() end },\n"
+        "    run = function() end, status = function() end, undo = function() end },\n"
         "  step { name = 'licence', human = 'Activate the licence.' } }"));
     check = policy_checks(fake_policy, &count);
     ck_assert_int_eq(count, 2);
@@ -74,7 +74,7 @@ TEST(reads_checks_and_steps)
     ck_assert_int_eq(count, 2);
     ck_assert_int_eq(step[0].on, POLICY_ON_PRIMARY);
     ck_assert_int_eq(step[0].deadline_ms, 7200000);
-    ck_assert(step[0].has_look && step[0].has_plan && step[0].has_run && step[0].has_undo);
+    ck_assert(step[0].has_status && step[0].has_plan && step[0].has_run && step[0].has_undo);
     ck_assert_str_eq(step[1].human, "Activate the licence.");
     ck_assert(!step[1].has_run);
     policy_steps(fake_policy, POLICY_MIGRATE, &count);

@@ -446,7 +446,7 @@ TEST(who_is_cut_off_lets_go_before_others_take)
     ck_assert_int_eq(count(0), 0);
     run_for(STOP_MS + RENEW_MS + 100); /* check_one looks at each moment */
     ck_assert_int_eq(all(), GROUPS);
-    strike(SIM_MEND, 0, SIM_STORE);
+    strike(SIM_RESTORE_LINK, 0, SIM_STORE);
     run_for(10000);
     ck_assert_int_gt(count(0), 0);
     ck_assert_int_eq(all(), GROUPS);
@@ -462,7 +462,7 @@ TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
     begin(1);
     run_for(TTL_MS - STOP_MS - 1000);
     ck_assert_int_eq(count(0), 0);
-    strike(SIM_MEND, 0, SIM_STORE);
+    strike(SIM_RESTORE_LINK, 0, SIM_STORE);
     run_for(20000);
     ck_assert_int_eq(all(), GROUPS);
     ck_assert_int_gt(count(1), 0);
@@ -551,7 +551,7 @@ TEST(all_that_records_say_arrives)
 static const struct {
     const char *text, *says;
 } odd[] = {
-    {"{\"version\":2,\"epoch\":8,\"seq\":3,\"holder\":\"server09\"}", "server09 had the baton"},
+    {"{\"version\":2,\"epoch\":8,\"seq\":3,\"owner\":\"server09\"}", "server09 had the baton"},
     {"{\"version\":3,\"epoch\":8}", "it is of another version, or damaged"},
     {"{\"version\":2,\"epoch\":-8}", "it is of another version, or damaged"},
     {"{\"version\":2,", "can't be read"},

@@ -213,7 +213,8 @@ static const struct {
     {STORE(KV_REVOKE), "would write to the lease store"},
     {{.kind = WORLD_PEER,
       .timeout_ms = 5,
-      .u.peer = {.op = WORLD_PEER_ASK, .node = "server02", .owner = "server01", .hold_ms = 10000}},
+      .u.peer =
+          {.op = WORLD_PEER_ASK, .node = "server02", .owner = "server01", .consent_ms = 10000}},
      "would ask the Baton of server02 to leave server01 the baton for 10 s"},
     {{.kind = WORLD_GUARD, .timeout_ms = 5, .u.guard = {.op = WORLD_GUARD_ASK}}, NULL},
     {{.kind = WORLD_GUARD, .timeout_ms = 5, .u.guard = {.op = WORLD_GUARD_ARM}},

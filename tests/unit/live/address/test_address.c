@@ -62,25 +62,25 @@ static const char *output(const char *format, ...)
 /* A process that holds a network namespace until `far_hold` is closed. */
 static void far_up(void)
 {
-    int ready[2], hold[2];
+    int ready[2], blocked[2];
     char byte;
 
     ck_assert_int_eq(pipe2(ready, O_CLOEXEC), 0);
-    ck_assert_int_eq(pipe2(hold, O_CLOEXEC), 0);
+    ck_assert_int_eq(pipe2(blocked, O_CLOEXEC), 0);
     far = fork();
     ck_assert_int_ge(far, 0);
     if (far == 0) {
-        close(hold[1]);
+        close(blocked[1]);
         if (unshare(CLONE_NEWNET) == 0 && write(ready[1], "x", 1) == 1) {
             byte = 0;
-            while (read(hold[0], &byte, 1) > 0) {
+            while (read(blocked[0], &byte, 1) > 0) {
             }
         }
         _exit(0);
     }
     close(ready[1]);
-    close(hold[0]);
-    far_hold = hold[1];
+    close(blocked[0]);
+    far_hold = blocked[1];
     ck_assert_int_eq(read(ready[0], &byte, 1), 1);
     close(ready[0]);
 }

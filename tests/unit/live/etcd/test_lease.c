@@ -197,8 +197,8 @@ static void publish(const char *node, const char *why)
 
     memset(&m, 0, sizeof m);
     m.state = member_state;
-    m.fit = GROUP_YES;
-    snprintf(m.fit_why, sizeof m.fit_why, "%s", why);
+    m.healthy = GROUP_YES;
+    snprintf(m.health_why, sizeof m.health_why, "%s", why);
     m.n_probes = 1;
     snprintf(m.probe[0].name, sizeof m.probe[0].name, "smtp");
     snprintf(m.probe[0].detail, sizeof m.probe[0].detail, "220 caf\xe9 \"mail\"");
@@ -514,7 +514,7 @@ TEST(what_is_published_is_read_by_the_others_as_it_was)
     look(B);
     ck_assert(snapshot.member[0] != NULL && snapshot.member[1] == NULL);
     ck_assert_int_eq(snapshot.member[0]->state, FSM_STANDBY);
-    ck_assert_str_eq(snapshot.member[0]->fit_why, "share failed 3/3");
+    ck_assert_str_eq(snapshot.member[0]->health_why, "share failed 3/3");
     ck_assert_str_eq(snapshot.member[0]->probe[0].detail, "220 caf? \"mail\"");
 }
 

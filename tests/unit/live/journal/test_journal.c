@@ -331,10 +331,10 @@ TEST(an_interrupted_handover_is_remembered_with_its_grant)
     bench_open(&bench);
     tell_plan(GROUP_REC_MOVE_BEGIN, 1, GROUP_MOVE_FAILBACK, 0, 0);
     tell_plan(GROUP_REC_MOVE_END, 1, GROUP_MOVE_FAILBACK, 1, 0);
-    tell_plan(GROUP_REC_MOVE_BEGIN, 2, GROUP_MOVE_REMEDY, 1, 0);
+    tell_plan(GROUP_REC_MOVE_BEGIN, 2, GROUP_MOVE_REMEDIATION, 1, 0);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert_msg(
-        m.open.kind == GROUP_MOVE_NONE, "a plan that ended, or a remedy, is no open handover");
+        m.open.kind == GROUP_MOVE_NONE, "a plan that ended, or a remediation, is no open handover");
     tell_plan(GROUP_REC_MOVE_BEGIN, 3, GROUP_MOVE_FAILOVER, 1, 1);
     ck_assert_int_eq(recall(&m, NULL), BATON_OK);
     ck_assert(m.open.kind != GROUP_MOVE_NONE && m.owner == GROUP_NOBODY);
@@ -420,7 +420,7 @@ static struct group_record any_record(uint64_t *random, int64_t *move_id)
     static const enum group_record_kind kinds[] = {
         GROUP_REC_MOVE_BEGIN, GROUP_REC_MOVE_END, GROUP_REC_MOVE_END, GROUP_REC_GRANT,
         GROUP_REC_RELEASE,    GROUP_REC_PAUSE,    GROUP_REC_RESUME,   GROUP_REC_NOTE,
-        GROUP_REC_TRANSITION, GROUP_REC_HOLD,     GROUP_REC_STEP_END, GROUP_REC_STEP_BEGIN,
+        GROUP_REC_TRANSITION, GROUP_REC_BLOCKED,  GROUP_REC_STEP_END, GROUP_REC_STEP_BEGIN,
         GROUP_REC_DRILL,      GROUP_REC_BELIEF,
     };
     struct group_record r;
@@ -435,7 +435,7 @@ static struct group_record any_record(uint64_t *random, int64_t *move_id)
         r.value[0] = (*random >> 47) % 3 == 0;
         snprintf(
             r.text, sizeof r.text, "%s",
-            (*random >> 47) % 3 == 0 ? "failover by root: a test" : "unfit for 6 s");
+            (*random >> 47) % 3 == 0 ? "failover by root: a test" : "unhealthy for 6 s");
     } else if ((*random >> 54) % 4 > 0) { /* else it belongs to none */
         r.move_id = *move_id - (int64_t)(*random >> 56) % 3;
     }

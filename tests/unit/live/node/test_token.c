@@ -26,7 +26,7 @@ static void up(void)
     snprintf(directory, sizeof directory, "%s/marks", f.dir);
     memset(&group, 0, sizeof group);
     group.name = (char *)"mail";
-    group.marks = directory;
+    group.token_directory = directory;
     group.n_nodes = 1;
     group.node[0].name = (char *)"server01";
     group.node[0].address = (char *)"127.0.0.1";

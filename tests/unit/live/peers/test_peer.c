@@ -172,7 +172,7 @@ static void begin_ask_of(
     request.u.peer.node = of;
     request.u.peer.owner = owner;
     request.u.peer.epoch = epoch;
-    request.u.peer.hold_ms = 10000;
+    request.u.peer.consent_ms = 10000;
     world_start(f.world, &request, answer_keep, answer);
 }
 
@@ -193,7 +193,7 @@ static void ask_and_hear(bool yes)
     ck_assert_int_eq(asked.outcome, WORLD_OK);
     ck_assert_str_eq(asked.owner, "server01");
     ck_assert_int_eq(asked.question.epoch, 5);
-    ck_assert_int_eq(asked.question.hold_ms, 10000);
+    ck_assert_int_eq(asked.question.consent_ms, 10000);
     answer_with(asked.question.ticket, yes, "because", &done);
     ck_assert_int_eq(done.outcome, WORLD_OK);
     fixture_wait(&f, &answer);
@@ -366,8 +366,8 @@ TEST(a_group_that_is_not_there_is_not_found)
 
 TEST(the_owner_must_be_who_the_certificate_says)
 {
-    ask_in_vain("server02", "mail", 403, "does not belong to the holder");
-    ask_in_vain("server03", "mail", 403, "does not belong to the holder");
+    ask_in_vain("server02", "mail", 403, "does not belong to the active node");
+    ask_in_vain("server03", "mail", 403, "does not belong to the active node");
 }
 
 TEST(the_owner_must_be_another_node_of_the_group)
@@ -424,7 +424,7 @@ static void curl_says(const char *more, const char *wanted)
 }
 
 #define AS_SERVER01 "--cert server01.pem --key server01.key "
-#define QUESTION    "-d '{\"holder\":\"server01\",\"epoch\":1,\"hold_ms\":1}' "
+#define QUESTION    "-d '{\"owner\":\"server01\",\"epoch\":1,\"consent_ms\":1}' "
 #define DOOR        "https://server02/v1/peer/mail "
 
 /* Nobody is there to type its passphrase: not even at a standard input that has it. */
@@ -587,21 +587,21 @@ static int parse(const char *text)
 }
 
 #define HEAD "POST /v1/peer/mail HTTP/1.1\r\n"
-#define BODY "{\"holder\":\"s\",\"epoch\":1,\"hold_ms\":1}"
+#define BODY "{\"owner\":\"s\",\"epoch\":1,\"consent_ms\":1}"
 
 FIXTURE()
 
 TEST(only_the_one_request_is_understood)
 {
-    ck_assert_int_eq(parse(HEAD "Content-Length: 36\r\n\r\n" BODY), 200);
-    ck_assert_int_eq(parse(HEAD "content-length:36 \r\nX: y\r\n\r\n" BODY), 200);
-    ck_assert_int_eq(parse(HEAD "Content-Length: 37\r\n\r\n" BODY), 0);
-    ck_assert_int_eq(parse(HEAD "Content-Length: 36\r\n"), 0);
+    ck_assert_int_eq(parse(HEAD "Content-Length: 38\r\n\r\n" BODY), 200);
+    ck_assert_int_eq(parse(HEAD "content-length:38 \r\nX: y\r\n\r\n" BODY), 200);
+    ck_assert_int_eq(parse(HEAD "Content-Length: 39\r\n\r\n" BODY), 0);
+    ck_assert_int_eq(parse(HEAD "Content-Length: 38\r\n"), 0);
     ck_assert_int_eq(parse(""), 0);
     ck_assert_int_eq(parse(HEAD "\r\n" BODY), 411);
     ck_assert_int_eq(parse(HEAD "Content-Length: -1\r\n\r\n"), 400);
     ck_assert_int_eq(parse(HEAD "Content-Length: 99999999999\r\n\r\n"), 400);
-    ck_assert_int_eq(parse(HEAD "Content-Length: 36\r\nContent-Length: 36\r\n\r\n" BODY), 400);
+    ck_assert_int_eq(parse(HEAD "Content-Length: 38\r\nContent-Length: 38\r\n\r\n" BODY), 400);
     ck_assert_int_eq(parse(HEAD "Content-Length: 5000\r\n\r\n"), 413);
     ck_assert_int_eq(parse("GET /v1/peer/mail HTTP/1.1\r\n\r\n"), 404);
     ck_assert_int_eq(parse("POST /v1/peer/ HTTP/1.1\r\n\r\n"), 404);
@@ -609,14 +609,16 @@ TEST(only_the_one_request_is_understood)
     ck_assert_int_eq(parse("\r\n\r\n"), 400);
     ck_assert_int_eq(parse(HEAD "Content-Length: 2\r\n\r\n{}"), 400);
     ck_assert_int_eq(
-        parse(HEAD "Content-Length: 37\r\n\r\n{\"holder\":\"s\",\"epoch\":-1,\"hold_ms\":1}"), 400);
+        parse(HEAD "Content-Length: 39\r\n\r\n{\"owner\":\"s\",\"epoch\":-1,\"consent_ms\":1}"),
+        400);
     ck_assert_int_eq(
-        parse(HEAD "Content-Length: 36\r\n\r\n{\"holder\":\"s\",\"epoch\":1,\"hold_ms\":0}"), 400);
+        parse(HEAD "Content-Length: 38\r\n\r\n{\"owner\":\"s\",\"epoch\":1,\"consent_ms\":0}"),
+        400);
 }
 
 TEST(noise_is_parsed_without_reading_beyond_it)
 {
-    static const char good[] = HEAD "Content-Length: 36\r\n\r\n" BODY;
+    static const char good[] = HEAD "Content-Length: 38\r\n\r\n" BODY;
     uint64_t state = 88172645463325252ULL;
 
     for (int i = 0; i < 100000; i++) {

@@ -190,7 +190,7 @@ TEST(a_closed_port_has_failed)
 {
     ask("127.0.0.1", port_closed(), NULL, 5000);
     says(WORLD_FAIL, "connection refused");
-    ck_assert(a.refused); /* a witness that refuses is there */
+    ck_assert(a.refused); /* a ping host that refuses is there */
 }
 
 /* What the other end did is a failure; what this host could not do says nothing of the other. */

@@ -162,7 +162,7 @@ TEST(names_are_not_pasted)
 {
     char hostile[] = "C:\\it's $(exit 5) \"%PATH%\" ü☃";
 
-    w.group.marks = hostile;
+    w.group.token_directory = hostile;
     ask(WORLD_FENCING_TOKEN_WRITE, 4, 0xa);
     expect(WORLD_OK, 4, 0xa);
     ck_assert_str_eq(
@@ -170,14 +170,15 @@ TEST(names_are_not_pasted)
             &w, "return lab.server01.files[('C:\\\\it\\'s $(exit 5) \"%PATH%\" ü☃"
                 "\\\\mail@server01'):lower()]"),
         "4 000000000000000a");
-    w.group.marks = NULL;
+    w.group.token_directory = NULL;
 }
 
 TEST(a_lock_that_stays_says_nothing)
 {
     ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     windows_lua(
-        &w, "lab.hold(lab.server01, [[C:\\ProgramData\\Baton\\marks\\mail@server01.lock]])");
+        &w,
+        "lab.hold(lab.server01, [[C:\\ProgramData\\Baton\\fencing-tokens\\mail@server01.lock]])");
     ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "being used by another process") != NULL, "%s", a.detail);

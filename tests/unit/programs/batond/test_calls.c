@@ -174,7 +174,7 @@ static enum baton_err tell_moves(struct baton_error *error)
         err = run_scenario(run, error);
         ck_assert_int_eq(run_figures(run).two_ms, 0);
         if (run_controller(run) != NULL) {
-            ck_assert_int_ne(controller_group(run_controller(run))->hold, GROUP_HOLD_FROZEN);
+            ck_assert_int_ne(controller_group(run_controller(run))->blocked, GROUP_BLOCKED_FROZEN);
         }
     }
     run_free(run);

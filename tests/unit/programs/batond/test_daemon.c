@@ -568,8 +568,9 @@ TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
 static const struct {
     const char *settings, *of_group, *says;
 } startup_settings[] = {
-    {STATE, "<marks directory=\"/nowhere\"/>", "the fencing token on server01 has changed"},
-    {STATE, "<marks keep=\"no\"/>", "the fencing token on server01 has changed"},
+    {STATE, "<fencing-tokens directory=\"/nowhere\"/>",
+     "the fencing token on server01 has changed"},
+    {STATE, "<fencing-tokens keep=\"no\"/>", "the fencing token on server01 has changed"},
     {"<state directory=\"other\"/>", "", "<state directory> has changed; that takes a restart"},
     {"<state directory=\"state\" keep=\"1d\"/>", "", "<state keep> has changed"},
     {STATE "<log to=\"syslog\"/>", "", "<log to> has changed"},

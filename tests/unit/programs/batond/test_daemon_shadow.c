@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A node serves while its file up-… is there, and is fit while ok-… is. */
+/* A node serves while its file up-… is there, and is healthy while ok-… is. */
 static const char policy[] =
     "local there = function(what, node)\n"
     "  return exec { command = { 'test', '-e', param.folder .. what .. node.name } }.ok\n"
@@ -204,7 +204,7 @@ TEST(it_says_what_it_would_do_and_touches_nothing)
     take_file("ok-server01");
     wait_until_status_says(
         SHADOW_SOCKET, "ago it would have failed over from server01 to server02, epoch 2: "
-                       "server01 unfit for ");
+                       "server01 unhealthy for ");
     says("ended at: stop file on server01: would run on the controller: rm -f ");
     ck_assert(is_there("up-server01") && !is_there("up-server02"));
     baton(SHADOW_SOCKET, "why mail");

@@ -117,11 +117,11 @@ static const struct bad {
 } bads[] = {
     {"no-fencing", 1, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
      "no start while another node is not stopped"},
-    {"start-before-stop", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
+    {"start-before-stop", 1, EXPLORE_SPLIT_BRAIN, "two nodes serve: server01 and server02",
      "two nodes serve"},
     /* C drops the steps of an older epoch, and stops who runs an unexpected instance; but what a
      * probe does on a node it sees only when it is done. */
-    {"ignores-the-epoch", 1, EXPLORE_TWO_SERVE, "two nodes serve: server01 and server02",
+    {"ignores-the-epoch", 1, EXPLORE_SPLIT_BRAIN, "two nodes serve: server01 and server02",
      "two nodes never to serve at once"},
     {"fences-the-wrong-node", 1, EXPLORE_LOST_DATA, "server02.power.off was done to server02",
      "not to be said"},
@@ -140,7 +140,7 @@ static const struct bad {
     /* The step's own words, with the line that broke. */
     {"starts-a-typo", 1, EXPLORE_FAILED_MOVE, "starts-a-typo.lua:9: a node has no 'exce'",
      "no move that is undone"},
-    {"asks-nobody", 1, EXPLORE_ON_HOLD, "asks = node.name .. \".service:NAME.running\"", "hold"},
+    {"asks-nobody", 1, EXPLORE_BLOCKED, "asks = node.name .. \".service:NAME.running\"", "hold"},
     {"burns-its-budget", 1, EXPLORE_BROKEN, ": used up its budget",
      "burns-its-budget.lua:"}, /* somewhere in its loop */
 };
@@ -407,7 +407,7 @@ TEST_EACH(if_servers_check_no_order_two_serve, stride() == 1)
     setup.run.unchecked = true;
     ck_assert_int_eq(explore(&setup, &result, &error), BATON_OK);
     ck_assert(result.failed);
-    ck_assert_int_eq(result.failure.kind, EXPLORE_TWO_SERVE);
+    ck_assert_int_eq(result.failure.kind, EXPLORE_SPLIT_BRAIN);
     ck_assert_msg(
         strstr(result.failure.scenario, "action_late") != NULL, "%s", result.failure.scenario);
     close_stage();
@@ -423,7 +423,7 @@ TEST(without_guardians_two_serve)
     open_peers(0, &site, false);
     ck_assert_int_eq(look_for((struct explore_setup){.faults = 1}), BATON_OK);
     ck_assert(result.failed);
-    ck_assert_int_eq(result.failure.kind, EXPLORE_TWO_SERVE);
+    ck_assert_int_eq(result.failure.kind, EXPLORE_SPLIT_BRAIN);
     ck_assert_msg(strstr(result.failure.scenario, "hang") != NULL, "%s", result.failure.scenario);
     ck_assert(result.failure.replays);
     replay_for(peer_nodes(2));

@@ -24,7 +24,7 @@ static struct explore_setup setup;
 static struct unit_place place;
 static struct player *player = &place.player;
 static struct limit *limit;
-static struct story story;
+static struct sequence sequence;
 static struct baton_error error;
 static int told;
 
@@ -50,7 +50,7 @@ static void set_up(void)
     ck_assert_ptr_nonnull(limit);
     player->limit = limit;
     player->on_trace = on_told;
-    story = (struct story){.repaired_ms = -1};
+    sequence = (struct sequence){.repaired_ms = -1};
 }
 
 static void tear_down(void)
@@ -68,11 +68,11 @@ TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
     char text[REHEARSAL_TEXT_MAX];
     struct verdict verdict;
 
-    player_play(player, &story, &verdict);
+    player_play(player, &sequence, &verdict);
     ck_assert_int_eq(verdict.end, PLAY_CUT);
     ck_assert_int_le(told, ENOUGH + 100); /* one event tells several things */
     ck_assert_msg(
-        strstr(time_limit_blamed(limit), "on server01: remedy-1 (always)") != NULL, "\"%s\"",
+        strstr(time_limit_blamed(limit), "on server01: remediation-1 (always)") != NULL, "\"%s\"",
         time_limit_blamed(limit));
     snprintf(
         rehearsal.result.endless, sizeof rehearsal.result.endless, "%s", time_limit_blamed(limit));
@@ -82,7 +82,7 @@ TEST(a_run_is_cut_and_the_policy_that_never_rests_is_named)
 
 TEST(a_unit_that_is_cut_found_nothing)
 {
-    struct stem stem = {.start = STORY_ONE};
+    struct stem stem = {.start = SEQUENCE_ONE};
     struct work work = {.setup = &setup, .stem = &stem, .n_units = 1, .bare = true, .limit = limit};
     struct unit_result result = {0};
     atomic_llong runs = 0;
@@ -99,18 +99,18 @@ TEST(a_unit_that_is_cut_found_nothing)
 
 TEST(what_was_found_stays_when_there_is_no_time_to_shorten_it)
 {
-    struct verdict verdict = {.end = PLAY_FAILED, .kind = EXPLORE_TWO_SERVE, .text = "two"};
+    struct verdict verdict = {.end = PLAY_FAILED, .kind = EXPLORE_SPLIT_BRAIN, .text = "two"};
     struct scenario_action action = {.kind = SCENARIO_KILL, .at = GROUP_NOBODY, .restart_ms = 1000};
     int before;
 
-    sequence_add(&story, 61234, &action, false);
-    story.end_ms = 62000;
-    ck_assert(!shrink(player, &story, &verdict)); /* the first try has no end */
+    sequence_add(&sequence, 61234, &action, false);
+    sequence.end_ms = 62000;
+    ck_assert(!shrink(player, &sequence, &verdict)); /* the first try has no end */
     before = told;
-    ck_assert(!shrink(player, &story, &verdict)); /* and now there is none */
+    ck_assert(!shrink(player, &sequence, &verdict)); /* and now there is none */
     ck_assert_int_eq(told, before);
     ck_assert_int_eq(verdict.end, PLAY_FAILED);
     ck_assert_str_eq(verdict.text, "two");
-    ck_assert_int_eq(story.n, 1);
-    ck_assert_int_eq(story.step[0].at_ms, 61234);
+    ck_assert_int_eq(sequence.n, 1);
+    ck_assert_int_eq(sequence.step[0].at_ms, 61234);
 }

@@ -62,11 +62,11 @@ static void tear_down(void)
 }
 
 /* Written, and read again. */
-static struct scenario *again(const struct story *story, enum explore_failure_kind kind)
+static struct scenario *again(const struct sequence *sequence, enum explore_failure_kind kind)
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = kind, .text = "it\nfails"};
     struct scenario *scenario = NULL;
-    char *text = scenario_writer_write(&player, story, &verdict, 7);
+    char *text = scenario_writer_write(&player, sequence, &verdict, 7);
 
     memory_use(NULL, 0);
     ck_assert_ptr_nonnull(text);
@@ -81,7 +81,7 @@ FIXTURE(.set_up = set_up_peers, .tear_down = tear_down)
 
 TEST(each_action_is_read_as_it_was_written)
 {
-    static struct story story;
+    static struct sequence sequence;
     int i;
 
     ck_assert_int_gt(menu.n, 50);
@@ -89,9 +89,10 @@ TEST(each_action_is_read_as_it_was_written)
         const struct scenario_action *action = &menu.item[i].action;
         struct scenario *scenario;
 
-        story = (struct story){.start = i % STORY_STARTS, .repaired_ms = 2000, .end_ms = 3250};
-        sequence_add(&story, 1500, action, i % 2 == 0);
-        scenario = again(&story, EXPLORE_NOT_SERVED);
+        sequence =
+            (struct sequence){.start = i % SEQUENCE_STARTS, .repaired_ms = 2000, .end_ms = 3250};
+        sequence_add(&sequence, 1500, action, i % 2 == 0);
+        scenario = again(&sequence, EXPLORE_NOT_SERVED);
         ck_assert_int_eq(scenario->n_events, 1);
         ck_assert_int_eq(scenario->event[0].at_ms, 1500);
         ck_assert_msg(fault_list_same(&scenario->event[0].action, action), "item %d is another", i);
@@ -107,11 +108,11 @@ TEST_AGAIN(each_action_is_read_as_it_was_written, 1)
 TEST_EACH(each_failure_is_expected_not_to_happen, EXPLORE_FAILED_MOVE + 1)
 {
     static const bool expected[] = {
-        [EXPLORE_TWO_SERVE] = true, [EXPLORE_NOT_SERVED] = true,  [EXPLORE_LIVELOCK] = true,
-        [EXPLORE_BROKEN] = false,   [EXPLORE_FAILED_MOVE] = true,
+        [EXPLORE_SPLIT_BRAIN] = true, [EXPLORE_NOT_SERVED] = true,  [EXPLORE_LIVELOCK] = true,
+        [EXPLORE_BROKEN] = false,     [EXPLORE_FAILED_MOVE] = true,
     };
-    static struct story story = {.repaired_ms = 2000, .end_ms = 3000};
-    struct scenario *scenario = again(&story, (enum explore_failure_kind)_i);
+    static struct sequence sequence = {.repaired_ms = 2000, .end_ms = 3000};
+    struct scenario *scenario = again(&sequence, (enum explore_failure_kind)_i);
 
     ck_assert_int_eq(scenario->n_expects > 0, expected[_i]);
     scenario_free(scenario);

@@ -101,15 +101,15 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "at(60, crash 'server01'),\n"
         "expect.active('server02', { from = 70, to = 120 }),\n"
         "expect.degraded('server01', { from = 63, to = 120 }),\n"
-        "expect.holder('server02', { by = 70 }),\n"
+        "expect.owner('server02', { by = 70 }),\n"
         "expect.serves 'server02',\n"
         "expect.moves { exactly = 1 },\n"
         "expect.outage { at_most = 8 },\n"
-        "expect.never 'a hold',\n"
-        "expect.said 'failover to server02 done',\n"
-        "expect.said { 'server01 crashes', 'the client', 'failover begins', 'server01', 'hook "
+        "expect.never 'a block',\n"
+        "expect.logged 'failover to server02 done',\n"
+        "expect.logged { 'server01 crashes', 'the client', 'failover begins', 'server01', 'hook "
         "fence', 'granted', 'start postfix on server02', 'failover to server02 done' },\n"
-        "expect.not_said 'failback',");
+        "expect.not_logged 'failback',");
     ck_assert_str_eq(
         story(60, 120),
         "60.000 fault: server01 crashes\n"
@@ -118,7 +118,8 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "62.500 state: server01 Active → Degraded: smtp failed 3/3: no answer within 500 ms\n"
         "62.500 probe: server01 ssh ok → fail: no answer within 500 ms\n"
         "64.500 state: server02 Standby → FailingOver\n"
-        "64.500 notice: failover begins: server01 → server02: server01 unfit for 2 s: smtp failed "
+        "64.500 notice: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
+        "failed "
         "3/3: no answer within 500 ms\n"
         "64.500 step: is it off: hook fence on server01 begins\n"
         "64.500 hook: controller: hooks fence-status server01\n"
@@ -180,7 +181,7 @@ TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
               "at(step('start address', { on = 'server02' }), kill_daemon { restart = 5 }),\n"
               "expect.active('server02', { by = 90 }),\n"
               "expect.moves { exactly = 1 },\n"
-              "expect.said 'batond was restarted during this move',");
+              "expect.logged 'batond was restarted during this move',");
     ck_assert_ptr_nonnull(strstr(story(60, 90), " step: start address on server02 begins\n"));
     ck_assert_ptr_nonnull(
         strstr(story(60, 90), " daemon: the daemon is killed, and starts again after 5 s\n"));
@@ -207,13 +208,13 @@ TEST(what_the_journal_did_not_get_never_was)
     must_hold("set { fence = 'hook' },\n"
               "at(60, crash 'server01'),\n"
               "at(step 'grant', kill_daemon { restart = 5, records = 'lost' }),\n"
-              "expect.said { 'the daemon starts', 'granted the baton, epoch 2' },\n"
+              "expect.logged { 'the daemon starts', 'granted the baton, epoch 2' },\n"
               "ends(100)");
     must_hold("set { fence = 'hook' },\n"
               "at(60, crash 'server01'),\n"
               "at(step 'grant', kill_daemon { restart = 5, records = 'kept' }),\n"
-              "expect.said { 'granted the baton, epoch 2', 'the daemon starts' },\n"
-              "expect.not_said 'epoch 3', expect.serves 'server02',\n"
+              "expect.logged { 'granted the baton, epoch 2', 'the daemon starts' },\n"
+              "expect.not_logged 'epoch 3', expect.serves 'server02',\n"
               "ends(100)");
 }
 
@@ -255,7 +256,7 @@ TEST(a_controller_on_a_node_goes_down_with_it)
               "expect.active('server01', { from = 70, to = 90 }),\n"
               "expect.active('server01', { from = 140 }),\n"
               "expect.moves { exactly = 0 },\n"
-              "expect.said(\"the daemon can't start: server02 is off\"),\n"
+              "expect.logged(\"the daemon can't start: server02 is off\"),\n"
               "ends(160)");
     ck_assert_str_eq(
         story(30, 60.001), "30.000 fault: server02 crashes\n"
@@ -272,7 +273,7 @@ TEST(commands_stand_in_the_timeline_with_what_became_of_them)
          "at(50, kill_daemon(), pause { reason = 'too late' }, kill_daemon()),");
     ck_assert_str_eq(
         story(30, 30), "30.000 operator: operator: failback: refused: server01 is the preferred "
-                       "fit node and owns "
+                       "healthy node and owns "
                        "the group already\n");
     ck_assert_msg(
         strncmp(
@@ -375,7 +376,7 @@ static const struct {
      "a.lua:2: expected server01 Standby at 20 s: it was Active at 20 s"},
     {"expect.degraded 'server01',\nends(33)",
      "a.lua:2: expected server01 Degraded at the end: it was Active at 33 s"},
-    {"expect.holder('nobody', { at = 20 }),",
+    {"expect.owner('nobody', { at = 20 }),",
      "a.lua:2: expected nobody to own the group at 20 s: server01 held it at 20 s"},
     {"expect.serves('server02', { by = 20 }),",
      "a.lua:2: expected server02 to serve by 20 s: server01 served at 20 s"},
@@ -385,16 +386,16 @@ static const struct {
     {"at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),\n"
      "expect.serves('server01', { from = 5, to = 30 }),",
      "a.lua:3: expected server01 to serve from 5 s to 30 s: server01 and server02 served at 20 s"},
-    {"expect.hold('unconfirmed', { by = 20 }),",
+    {"expect.blocked('unconfirmed', { by = 20 }),",
      "a.lua:2: expected hold: unconfirmed by 20 s: no hold at 20 s"},
-    {"at(30, cut('client', 'server01')),\nat(50, mend('client', 'server01')),\n"
+    {"at(30, cut('client', 'server01')),\nat(50, restore_link('client', 'server01')),\n"
      "expect.outage { at_most = 12 },",
      "a.lua:4: expected no outage longer than 12 s: it was 20 s, from 30 s to 50 s"},
-    {"at(30, cut('client', 'server01')),\nat(50, mend('client', 'server01')),\n"
+    {"at(30, cut('client', 'server01')),\nat(50, restore_link('client', 'server01')),\n"
      "expect.outage { at_most = 12, from = 10, to = 45 },",
      "a.lua:4: expected no outage longer than 12 s from 10 s to 45 s: it was 15 s, from 30 s to "
      "45 s"},
-    {"serving {},\nat(0, cut('client', 'server01'), cut('client', 'server02')),\n"
+    {"running {},\nat(0, cut('client', 'server01'), cut('client', 'server02')),\n"
      "expect.outage { at_most = 12 },",
      "a.lua:4: expected no outage longer than 12 s: the client was never served"},
     {"expect.moves { exactly = 1 },", "a.lua:2: expected exactly 1 move: there was none"},
@@ -406,22 +407,23 @@ static const struct {
      "a.lua:3: expected no failback: there was one at 20 s"},
     {"at(20, failover()),\nexpect.never 'a command',",
      "a.lua:3: expected no command that changes anything: there was one at 20.054 s"},
-    {"at(20, crash 'server01'),\nexpect.never 'a hold',",
+    {"at(20, crash 'server01'),\nexpect.never 'a block',",
      "a.lua:3: expected no hold: there was one at 24.96 s"},
     {"at(20, crash 'server01'),\nexpect.never 'nobody serves',",
      "a.lua:3: expected no moment at which nobody serves: there was one at 20 s"},
     {"at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),\n"
      "expect.never 'two nodes serve',",
      "a.lua:3: expected no moment at which two nodes serve: there was one at 20 s"},
-    {"expect.said('nothing of the kind', { by = 20 }),",
+    {"expect.logged('nothing of the kind', { by = 20 }),",
      "a.lua:2: expected \"nothing of the kind\" to be said by 20 s: it was not"},
-    {"at(20, failover()),\nexpect.said({ 'the daemon starts', 'failover', 'the daemon starts' }),",
+    {"at(20, failover()),\nexpect.logged({ 'the daemon starts', 'failover', 'the daemon starts' "
+     "}),",
      "a.lua:3: expected \"the daemon starts\", then \"failover\", then \"the daemon starts\" to be "
      "said: \"the daemon starts\" was not"},
-    {"at(20, failover()),\nexpect.said({ 'Standby', 'nothing' }, { from = 19, to = 40 }),",
+    {"at(20, failover()),\nexpect.logged({ 'Standby', 'nothing' }, { from = 19, to = 40 }),",
      "a.lua:3: expected \"Standby\", then \"nothing\" to be said from 19 s to 40 s: \"nothing\" "
      "was not"},
-    {"expect.not_said 'the daemon starts',",
+    {"expect.not_logged 'the daemon starts',",
      "a.lua:2: expected \"the daemon starts\" not to be said: it was, at 0 s"},
     {"at(step 'start postfx', crash 'server01'),\nends(30)",
      "a.lua:2: step start postfx never began"},
@@ -441,7 +443,7 @@ TEST(two_that_serve_fail_every_run_unless_a_hand_did_it)
 {
     must_hold("at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),");
     ck_assert_int_gt(run_figures(run).two_ms, 0);
-    must_hold("serving { 'server01', 'server02' }, ends(30)");
+    must_hold("running { 'server01', 'server02' }, ends(30)");
     ck_assert_int_eq(
         play("set { fence = 'hook' },\n"
              "at(20, fence_lies(), cut('controller', 'server01')),"),
@@ -471,7 +473,7 @@ TEST(a_policy_that_never_comes_to_rest_fails_every_run)
 
     ck_assert_int_eq(play("set { prays = 'yes' }, ends(60)"), BATON_REFUSED);
     ck_assert_msg(strncmp(error.text, rest, strlen(rest)) == 0, "%s", error.text);
-    ck_assert_ptr_nonnull(strstr(error.text, ": it tried 100 remedies in "));
+    ck_assert_ptr_nonnull(strstr(error.text, ": it tried 100 remediations in "));
     ck_assert_ptr_nonnull(strstr(error.text, "pray on server0"));
     ck_assert_ptr_nonnull(strstr(error.text, "it can not hurt"));
 }
@@ -498,9 +500,10 @@ TEST(why_nothing_moves_is_told_once)
     must_hold("at(60, cut('controller', 'server02')), at(70, crash 'server01'), ends(300)");
     ck_assert_str_eq(
         story(80, 300),
-        "80.000 notice: nothing moves: server02 → FailingOver: server01 unfit for 7.5 s: smtp "
+        "80.000 notice: nothing moves: server02 → FailingOver: server01 unhealthy for 7.5 s: smtp "
         "failed "
-        "3/3: no answer within 500 ms; not allowed now: server02 is not fit: ssh failed 3/3: no "
+        "3/3: no answer within 500 ms; not allowed now: server02 is not healthy: ssh failed 3/3: "
+        "no "
         "answer within 500 ms\n");
 }
 
@@ -621,12 +624,12 @@ TEST(the_digest_is_of_what_matters_from_now_on)
     ck_assert(cut != quiet);
     ck_assert(digest_at(321050) != cut);
     digest_at(324000);
-    let(SCENARIO_FAULT, SIM_MEND);
+    let(SCENARIO_FAULT, SIM_RESTORE_LINK);
     ck_assert_msg(digest_at(560050) == quiet, "a fault that is over and forgotten");
-    let(SCENARIO_COMMAND, SIM_MEND); /* failover */
+    let(SCENARIO_COMMAND, SIM_RESTORE_LINK); /* failover */
     ck_assert_msg(digest_at(590050) != quiet, "another one owns the group");
     digest_at(620000);
-    let(SCENARIO_KILL, SIM_MEND);
+    let(SCENARIO_KILL, SIM_RESTORE_LINK);
     ck_assert_ptr_null(run_controller(run));
     down = digest_at(620100);
     ck_assert_msg(digest_at(622100) != down, "it starts again sooner");
@@ -641,7 +644,7 @@ TEST(memory_stays_as_it_is_where_nothing_is_kept)
     memory_use(region, size);
     begin(
         "at(3600, crash 'server02'),\nat(3700, recover 'server02'),\nends(22000),\n"
-        "expect.not_said 'no such thing'",
+        "expect.not_logged 'no such thing'",
         true);
     digest_at(7200000);
     used = memory_used(region);

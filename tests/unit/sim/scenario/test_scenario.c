@@ -55,7 +55,7 @@ TEST(a_story_is_read_in_order)
     struct scenario *s = must_read(
         "return scenario 'lunch' {\n"
         "  set { fence = 'hook', every = 2.5, sudo = true },\n"
-        "  serving { 'server02' },\n"
+        "  running { 'server02' },\n"
         "  at(60, crash 'server01', cut('client', 'server02', { one_way = true })),\n"
         "  at(step('start postfix', { on = 'server02', nth = 2, ends = true, after = 0.5 }),\n"
         "    kill_daemon { restart = 5, records = 'kept' }),\n"
@@ -101,15 +101,15 @@ TEST(expectations_are_read_with_their_spans)
     struct scenario *s = must_read("return scenario 'x' {\n"
                                    "  expect.active('server02', { from = 75, to = 880 }),\n"
                                    "  expect.standby('server01', { by = 900 }),\n"
-                                   "  expect.holder('nobody', { at = 0.5 }),\n"
+                                   "  expect.owner('nobody', { at = 0.5 }),\n"
                                    "  expect.serves 'server01',\n"
-                                   "  expect.hold('any', { to = 10 }),\n"
-                                   "  expect.hold 'unconfirmed',\n"
+                                   "  expect.blocked('any', { to = 10 }),\n"
+                                   "  expect.blocked 'unconfirmed',\n"
                                    "  expect.outage { at_most = 12.5 },\n"
                                    "  expect.moves { exactly = 1 },\n"
                                    "  expect.moves { at_least = 2 },\n"
                                    "  expect.never 'a fence',\n"
-                                   "  expect.said('gone', { from = 5 }),\n"
+                                   "  expect.logged('gone', { from = 5 }),\n"
                                    "}\n");
     const struct scenario_expect *e = s->expect;
 
@@ -126,9 +126,9 @@ TEST(expectations_are_read_with_their_spans)
     ck_assert_int_eq(e[2].from_ms, 500);
     ck_assert_int_eq(e[2].to_ms, 500);
     ck_assert_int_eq(e[3].kind, SCENARIO_EXPECT_SERVES);
-    ck_assert_int_eq(e[4].hold, SCENARIO_HOLD_ANY);
+    ck_assert_int_eq(e[4].blocked, SCENARIO_BLOCKED_ANY);
     ck_assert_int_eq(e[4].from_ms, 0);
-    ck_assert_int_eq(e[5].hold, GROUP_HOLD_UNCONFIRMED);
+    ck_assert_int_eq(e[5].blocked, GROUP_BLOCKED_UNCONFIRMED);
     ck_assert_int_eq(e[6].at_most_ms, 12500);
     ck_assert_int_eq(e[7].least, 1);
     ck_assert_int_eq(e[7].most, 1);
@@ -137,7 +137,7 @@ TEST(expectations_are_read_with_their_spans)
     ck_assert_int_eq(e[9].never, SCENARIO_NEVER_FENCE);
     ck_assert_str_eq(e[10].text, "gone");
     ck_assert_int_eq(s->end_ms, 900000 + SCENARIO_TAIL_MS);
-    ck_assert_msg(s->serves[0] && !s->serves[1], "without `serving` the preferred node serves");
+    ck_assert_msg(s->serves[0] && !s->serves[1], "without `running` the preferred node serves");
     scenario_free(s);
 }
 
@@ -232,21 +232,23 @@ static const struct mistake {
 } mistakes[] = {
     {STORY("at(60, crash 'server03'),\n"), "a.lua:2: there is no node 'server03'; " NODES},
     {STORY("at(5, failover { to = 'x' })\n"), "a.lua:2: there is no node 'x'; " NODES},
-    {STORY("serving { 'server09' }\n"), "a.lua:2: there is no node 'server09'; " NODES},
+    {STORY("running { 'server09' }\n"), "a.lua:2: there is no node 'server09'; " NODES},
     {STORY("at(5, cut('controller', 'nowhere'))\n"),
      "a.lua:2: there is no place 'nowhere'; there are: controller, client, gateway, share, store, "
      "server01, server02"},
     {STORY("at(5, jump_clock('client', 5))\n"),
      "a.lua:2: there is no node 'client'; there are: controller, server01, server02"},
     {STORY("expect.activ 'server01',\n"),
-     "a.lua:2: there is no expectation 'activ'; there are: active, degraded, failing_back, "
-     "failing_over, hold, holder, moves, never, not_said, outage, row, said, serves, standby"},
+     "a.lua:2: there is no expectation 'activ'; there are: active, blocked, degraded, "
+     "failing_back, "
+     "failing_over, logged, moves, never, not_logged, outage, owner, row, serves, "
+     "standby"},
     {STORY("expect.never 'two node serve',\n"),
      "a.lua:2: there is no expect.never 'two node serve'; there are: two nodes serve, nobody "
-     "serves, a move, a failover, a failback, a failed move, a fence, a hold, a command"},
-    {STORY("expect.hold 'nope'\n"),
-     "a.lua:2: there is no hold 'nope'; there are: none, two-serve, unconfirmed, policy, "
-     "journal, frozen, epoch, ask, any"},
+     "serves, a move, a failover, a failback, a failed move, a fence, a block, a command"},
+    {STORY("expect.blocked 'nope'\n"), "a.lua:2: there is no kind of block 'nope'; there are: "
+                                       "none, split-brain, unconfirmed, policy, "
+                                       "journal, frozen, epoch, ask, any"},
     {STORY("at(60, crash 'server01'),\nat(30, recover 'server01'),\n"),
      "a.lua:3: at(30) lies in the past: the line above is at 60 s"},
     {STORY("at(-5, crash 'server01')\n"),
@@ -282,14 +284,14 @@ static const struct mistake {
      "a.lua:2: expect.moves needs a number: expect.moves { exactly = N }"},
     {STORY("expect.outage {}\n"),
      "a.lua:2: expect.outage needs a limit: expect.outage { at_most = SECONDS }"},
-    {STORY("expect.said {}\n"),
-     "a.lua:2: expect.said needs texts, in their order: expect.said { \"one\", \"two\" }"},
-    {STORY("expect.said { 'one', 2 }\n"),
-     "a.lua:2: expect.said: text 2 of the list is not a line of text"},
-    {STORY("expect.said { 'one\\ntwo' }\n"),
-     "a.lua:2: expect.said: text 1 of the list is not a line of text"},
-    {STORY("expect.said { ('x'):rep(200), ('x'):rep(55) }\n"),
-     "a.lua:2: expect.said: these texts are longer than 256 bytes"},
+    {STORY("expect.logged {}\n"),
+     "a.lua:2: expect.logged needs texts, in their order: expect.logged { \"one\", \"two\" }"},
+    {STORY("expect.logged { 'one', 2 }\n"),
+     "a.lua:2: expect.logged: text 2 of the list is not a line of text"},
+    {STORY("expect.logged { 'one\\ntwo' }\n"),
+     "a.lua:2: expect.logged: text 1 of the list is not a line of text"},
+    {STORY("expect.logged { ('x'):rep(200), ('x'):rep(55) }\n"),
+     "a.lua:2: expect.logged: these texts are longer than 256 bytes"},
     {STORY("at(5, kill_daemon { restart = 5, record = 'kept' })\n"),
      "a.lua:2: kill_daemon has no 'record'; it has: restart, records, edit, set"},
     {STORY("at(5, kill_daemon { records = 'burnt' })\n"),
@@ -313,7 +315,7 @@ static const struct mistake {
     {STORY("step 'start postfix'\n"),
      "a.lua:2: nothing happens at this step: put it into at(step(…), …)"},
     {STORY("ends(5),\nends(6)\n"), "a.lua:3: ends(…) is given twice"},
-    {STORY("serving {},\nserving {}\n"), "a.lua:3: serving { … } is given twice"},
+    {STORY("running {},\nrunning {}\n"), "a.lua:3: running { … } is given twice"},
     {STORY("set { a = {} }\n"),
      "a.lua:2: set: a must be a text, a number or a boolean, not a table"},
     {STORY("foo = 3\n"), "a.lua:1: the list of a scenario has no names: 'foo' belongs into set"},
@@ -424,7 +426,7 @@ static const char *const words[] = {
     "pause",
     "resume",
     "scenario",
-    "serving",
+    "running",
     "set",
     "start_daemon",
     "step",

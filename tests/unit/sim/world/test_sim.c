@@ -76,7 +76,7 @@ static void told(void *arg, const struct sim_trace *it)
         ck_abort_msg("that is for peers");
         break;
     case SIM_TRACE_SERVED:
-        tell("served %d, client %d\n", sim->count.serving, sim->count.client);
+        tell("served %d, client %d\n", sim->count.running, sim->count.client);
         break;
     }
 }
@@ -357,7 +357,7 @@ TEST(who_is_dead_or_out_of_reach_ends_no_connection)
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)});
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
     sim_run(sim, 2000);
-    inject((struct sim_fault){.kind = SIM_MEND, .place = SIM_CONTROLLER, .other = NODE(0)});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CONTROLLER, .other = NODE(0)});
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
     sim_run(sim, 59999);
     ck_assert_int_eq(end.count, 0);
@@ -484,7 +484,7 @@ TEST(a_node_tells_another_what_to_do_where_it_reaches_it)
     ck_assert(is_up(0, "address"));
     ck_assert_str_eq(act("server02", "server02.address.add"), "done");
     ck_assert(is_up(1, "address"));
-    inject((struct sim_fault){.kind = SIM_MEND, .place = NODE(0), .other = NODE(1)});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = NODE(0), .other = NODE(1)});
     ck_assert_str_eq(ask("server02", "server01.address.up"), "done");
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
     ck_assert_str_eq(act("server02", "server01.address.delete"), "server01.address.delete fails");
@@ -1055,7 +1055,7 @@ TEST(what_is_cut_one_way_goes_the_other)
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end.at_ms, 7000); /* ssh gives up the connection */
     ck_assert(!is_up(1, "address"));
-    inject((struct sim_fault){.kind = SIM_MEND, .place = SIM_CONTROLLER, .other = NODE(1)});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CONTROLLER, .other = NODE(1)});
     cut.place = NODE(1);
     cut.other = SIM_CONTROLLER;
     inject(cut);
@@ -1072,7 +1072,7 @@ TEST(a_slow_link_is_slow_both_ways_or_one)
     inject(slow);
     ck_assert_str_eq(tcp("server01", 25), "answered");
     ck_assert_int_eq(end.at_ms, 605);
-    inject((struct sim_fault){.kind = SIM_MEND, .place = SIM_CONTROLLER, .other = NODE(0)});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CONTROLLER, .other = NODE(0)});
     slow.one_way = true;
     inject(slow);
     tcp("server01", 25);
@@ -1154,7 +1154,7 @@ TEST(an_overlap_by_a_hand_is_not_blamed)
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     sim_run(sim, 1000);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 3000);
     act("server01", "address.delete");
     sim_run(sim, 9000);
@@ -1166,7 +1166,7 @@ TEST(an_overlap_by_a_hand_is_not_blamed)
 TEST(an_overlap_at_the_start_is_not_blamed)
 {
     sim_serves_at_start(sim, 1);
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 3000);
     act("server01", "address.delete");
     ck_assert_int_eq(sim->count.two_ms, 3050);
@@ -1180,7 +1180,7 @@ TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
     sim_run(sim, 3000);
     act("server02", "address.delete");
     act("server02", "address.add");
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 9000);
     ck_assert_int_gt(sim->count.two_ms, 5000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
@@ -1192,7 +1192,7 @@ TEST(an_overlap_at_the_start_is_no_excuse_for_ever)
     sim_run(sim, 90000);
     act("server02", "address.delete");
     act("server02", "address.add");
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 99000);
     ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* server01 was there to be seen */
 }
@@ -1204,7 +1204,7 @@ TEST(an_overlap_with_who_serves_from_the_start_out_of_sight_is_not_blamed)
     sim_run(sim, 90000);
     act("server02", "address.delete");
     act("server02", "address.add");
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 99000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
@@ -1215,12 +1215,12 @@ TEST(a_third_that_a_command_brings_up_is_blamed_though_a_hand_brought_up_the_sec
     sim_serves_at_start(sim, 0);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 1000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
     act("server03", "service:postfix.start");
     act("server03", "address.add");
-    ck_assert_int_eq(sim->count.serving, 3);
+    ck_assert_int_eq(sim->count.running, 3);
     act("server01", "address.delete");
     ck_assert_int_gt(sim->count.two_blamed_ms, 0);
     sim_run(sim, 5000);
@@ -1244,9 +1244,9 @@ TEST(an_overlap_with_a_node_that_wakes_up_is_blamed)
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
     act("server02", "service:postfix.start");
     act("server02", "address.add");
-    ck_assert_int_eq(sim->count.serving, 1);
+    ck_assert_int_eq(sim->count.running, 1);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(0)});
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 600);
     ck_assert_int_eq(sim->count.two_blamed_ms, 500);
 }
@@ -1259,7 +1259,7 @@ TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
     act("server02", "service:postfix.start");
     act("server02", "address.add");
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0), .what = "service"});
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 1000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
 }
@@ -1271,13 +1271,13 @@ TEST(an_overlap_with_what_a_hand_has_just_begun_is_not_blamed)
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     sim_run(sim, 5000);
     act("server01", "address.add"); /* decided before anybody could see the other */
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 7000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
     act("server01", "address.delete");
     sim_run(sim, 90000);
     act("server01", "address.add");
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 91000);
     ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* there was time enough by now */
 }
@@ -1293,7 +1293,7 @@ TEST(an_overlap_with_what_a_hand_did_while_the_controller_hung_is_not_blamed)
     sim_run(sim, 200000);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
     act("server01", "address.add");
-    ck_assert_int_eq(sim->count.serving, 2);
+    ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 201000);
     ck_assert_int_eq(sim->count.two_blamed_ms, 0);
     act("server01", "address.delete");
@@ -1336,7 +1336,7 @@ TEST(the_client_is_served_or_counts_how_long_it_is_not)
     ck_assert(sim->count.client);
     sim_run(sim, 1000);
     inject((struct sim_fault){.kind = SIM_HANG_SERVICE, .place = NODE(0)});
-    ck_assert_int_eq(sim->count.serving, 1); /* it may wake up */
+    ck_assert_int_eq(sim->count.running, 1); /* it may wake up */
     ck_assert(!sim->count.client);
     sim_run(sim, 3000);
     ck_assert_int_eq(sim->count.outage_ms, 2000);
@@ -1345,7 +1345,7 @@ TEST(the_client_is_served_or_counts_how_long_it_is_not)
     inject((struct sim_fault){
         .kind = SIM_CUT, .place = SIM_CLIENT, .other = NODE(0), .one_way = true});
     sim_run(sim, 4500);
-    inject((struct sim_fault){.kind = SIM_MEND, .place = SIM_CLIENT, .other = NODE(0)});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CLIENT, .other = NODE(0)});
     sim_run(sim, 9000);
     ck_assert_int_eq(sim->count.outage_ms, 2500);
     ck_assert_int_eq(sim->count.outage_longest_ms, 2000);
@@ -1369,7 +1369,7 @@ TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
     slow.ms++;
     inject(slow);
     ck_assert(!sim->count.client);
-    inject((struct sim_fault){.kind = SIM_MEND, .place = SIM_CLIENT, .other = NODE(0)});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CLIENT, .other = NODE(0)});
     ck_assert(sim->count.client);
     inject(lossy);
     ck_assert(sim->count.client);
@@ -1576,11 +1576,11 @@ TEST(worlds_that_differ_in_time_only_have_one_digest)
     struct sim_fault veto = {.kind = SIM_VETO};
     struct sim_fault slow = {.kind = SIM_SLOW, .place = SIM_CONTROLLER, .other = NODE(1)};
     struct sim_fault hang = {.kind = SIM_HANG_SERVICE, .place = NODE(0)};
-    struct sim_fault spell = {
+    struct sim_fault injected = {
         .kind = SIM_ACTION_FAILS, .place = SIM_NOWHERE, .what = "service.stop"};
     struct sim_fault jump = {.kind = SIM_JUMP_CLOCK, .place = NODE(0), .ms = 5};
     struct sim_fault cut = {.kind = SIM_CUT, .place = SIM_CLIENT, .other = NODE(1)};
-    struct sim_fault *faults[] = {&veto, &slow, &hang, &spell, &jump, &cut};
+    struct sim_fault *faults[] = {&veto, &slow, &hang, &injected, &jump, &cut};
     uint64_t plain;
     int i;
 
@@ -1597,7 +1597,7 @@ TEST(worlds_that_differ_in_time_only_have_one_digest)
     inject(veto);
     inject((struct sim_fault){.kind = SIM_NO_VETO});
     inject(slow);
-    inject((struct sim_fault){.kind = SIM_MEND, .place = NODE(1), .other = SIM_CONTROLLER});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = NODE(1), .other = SIM_CONTROLLER});
     ck_assert(sim_digest(sim) == plain); /* what is lifted leaves no trace */
     act("server01", "address.delete");
     act("server01", "address.add");
@@ -1701,8 +1701,8 @@ static const struct text_case {
     {{.kind = SIM_SLOW, .place = NODE(0), .other = SIM_SHARE, .ms = 1500, .one_way = true},
      "slow(\"server01\", \"share\", 1.5, { one_way = true })",
      "the link from server01 to share is slower by 1.5 s"},
-    {{.kind = SIM_MEND, .place = SIM_STORE, .other = NODE(1)},
-     "mend(\"store\", \"server02\")",
+    {{.kind = SIM_RESTORE_LINK, .place = SIM_STORE, .other = NODE(1)},
+     "restore_link(\"store\", \"server02\")",
      "the link between store and server02 is repaired"},
     {{.kind = SIM_LOSE_SHARE, .place = SIM_NOWHERE},
      "lose_share()",

@@ -115,7 +115,7 @@ static void on_done(void *arg, uint64_t request, const struct world_result *resu
             const struct group_member *member = result->snapshot->member[i];
 
             end->members += member != NULL;
-            end->served[i] = member != NULL && member->serving == GROUP_YES;
+            end->served[i] = member != NULL && member->running == GROUP_YES;
         }
     }
     if (result->question != NULL) {
@@ -160,9 +160,9 @@ static void cut(int from, int to)
     inject((struct sim_fault){.kind = SIM_CUT, .place = from, .other = to, .one_way = true});
 }
 
-static void mend(int a, int b)
+static void restore_link(int a, int b)
 {
-    inject((struct sim_fault){.kind = SIM_MEND, .place = a, .other = b});
+    inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = a, .other = b});
 }
 
 /* ---- Requests -------------------------------------------------------------------------------- */
@@ -212,12 +212,12 @@ static struct end *release(int node, int64_t epoch)
     return come_to(start(node, &request));
 }
 
-static struct end *publish(int node, enum group_answer serving)
+static struct end *publish(int node, enum group_answer running)
 {
     static struct group_member member;
     struct world_request request = lease(WORLD_LEASE_PUBLISH);
 
-    member = (struct group_member){.serving = serving};
+    member = (struct group_member){.running = running};
     request.u.lease.member = &member;
     return come_to(start(node, &request));
 }
@@ -274,7 +274,7 @@ static struct end *peer_ask(int node, int asked)
     request.u.peer.node = names[asked];
     request.u.peer.owner = names[node];
     request.u.peer.epoch = 7;
-    request.u.peer.hold_ms = TTL_MS;
+    request.u.peer.consent_ms = TTL_MS;
     return start(node, &request);
 }
 
@@ -586,7 +586,7 @@ TEST(who_watches_over_a_cut_link_hears_when_it_is_mended)
     ok(acquire(0, 1));
     sim_run(sim, 3000);
     ck_assert_int_eq(waits->count, 0);
-    mend(SIM_STORE, NODE(1));
+    restore_link(SIM_STORE, NODE(1));
     ck_assert_int_eq(come_to(waits)->at_ms, 3010);
     cut(NODE(1), SIM_STORE);
     waits = watch(1, waits->snapshot.revision, 2000);
@@ -605,7 +605,7 @@ TEST(what_was_asked_is_done_though_nobody_hears_of_it)
     ck_assert_int_eq(end->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end->at_ms, 1020);
     ck_assert_int_eq(sim_owner(sim, NULL), 0);
-    mend(SIM_STORE, NODE(0));
+    restore_link(SIM_STORE, NODE(0));
     cut(NODE(0), SIM_STORE);
     ck_assert_int_eq(release(0, 1)->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(sim_owner(sim, NULL), 0); /* that was not done */
@@ -644,7 +644,7 @@ TEST(a_lease_that_was_lost_is_told_though_the_first_answer_was_not_heard)
     sim_run(sim, 20000);
     cut(SIM_STORE, NODE(0));
     ck_assert_int_eq(renew(0)->outcome, WORLD_UNKNOWN);
-    mend(SIM_STORE, NODE(0));
+    restore_link(SIM_STORE, NODE(0));
     says(renew(0), WORLD_FAIL, "the lease was gone; there is a new one");
     ok(renew(0));
 }
@@ -654,7 +654,7 @@ TEST(a_pause_a_forwarded_command_and_its_answer_are_for_all)
     struct world_request request = lease(WORLD_LEASE_FORWARD);
     struct forwarded_command forwarded = {
         .command = GROUP_CMD_FAILOVER, .node = 2, .by = "operator"};
-    struct lease_answer answer = {.refused = true, .text = "server03 is not fit"};
+    struct lease_answer answer = {.refused = true, .text = "server03 is not healthy"};
     struct end *end;
 
     request.u.lease.forwarded = &forwarded;
@@ -671,7 +671,7 @@ TEST(a_pause_a_forwarded_command_and_its_answer_are_for_all)
     end = snapshot(1);
     ck_assert_int_eq(end->snapshot.forwarded.id, 0);
     ck_assert_int_eq(end->snapshot.answer.id, answer.id);
-    ck_assert_str_eq(end->snapshot.answer.text, "server03 is not fit");
+    ck_assert_str_eq(end->snapshot.answer.text, "server03 is not healthy");
     request = lease(WORLD_LEASE_PAUSE);
     request.u.lease.why = "new disks";
     ok(come_to(start(1, &request)));
@@ -930,7 +930,7 @@ TEST(a_question_comes_to_who_listens_and_its_answer_back)
     ok(listens);
     ck_assert_str_eq(listens->owner, "server01");
     ck_assert_int_eq(listens->question.epoch, 7);
-    ck_assert_int_eq(listens->question.hold_ms, TTL_MS);
+    ck_assert_int_eq(listens->question.consent_ms, TTL_MS);
     ck_assert_int_eq(asks->count, 0);
     ok(come_to(peer_answer(1, listens->question.ticket, true, "it is stopped")));
     says(come_to(asks), WORLD_OK, "it is stopped");
@@ -960,7 +960,7 @@ TEST(who_can_not_be_asked_says_nothing)
 
     cut(NODE(0), NODE(1));
     says(come_to(peer_ask(0, 1)), WORLD_UNKNOWN, "no answer within 1000 ms");
-    mend(NODE(0), NODE(1));
+    restore_link(NODE(0), NODE(1));
     strike(SIM_HANG, NODE(1));
     says(come_to(peer_ask(0, 1)), WORLD_UNKNOWN, "no answer within 1000 ms");
     strike(SIM_RECOVER, NODE(1));
@@ -1041,12 +1041,12 @@ TEST(one_controller_marks_over_the_link_to_the_node)
     ck_assert_int_eq(
         mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_WRITE, 2, 22)->outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(sim->node[0].fencing_token.epoch, 2); /* done, and not answered */
-    mend(NODE(0), SIM_CONTROLLER);
+    restore_link(NODE(0), SIM_CONTROLLER);
     inject((struct sim_fault){
-        .kind = SIM_ACTION_FAILS, .place = NODE(0), .what = "mark.write", .times = 1});
+        .kind = SIM_ACTION_FAILS, .place = NODE(0), .what = "token.write", .times = 1});
     says(
         mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_WRITE, 3, 33), WORLD_UNKNOWN,
-        "mark.write fails");
+        "token.write fails");
     end = mark(SIM_CONTROLLER, 0, WORLD_FENCING_TOKEN_READ, 0, 0);
     ok(end);
     ck_assert_int_eq(end->fencing_token.epoch, 2);
@@ -1152,7 +1152,7 @@ static const struct {
      "roll_back_store()",
      "the lease store is put back to what it was before the last grant"},
     {{.kind = SIM_FORGET_FENCING_TOKEN, .place = NODE(2)},
-     "forget_mark \"server03\"",
+     "lose_fencing_token \"server03\"",
      "server03 forgets its fencing token"},
     {{.kind = SIM_FILL_DISK, .place = NODE(1)},
      "fill_disk \"server02\"",
@@ -1183,7 +1183,8 @@ TEST(what_is_for_peers_is_refused_with_one_controller)
 
         ck_assert_int_eq(sim_inject(sim, &fault, &error), BATON_INVALID);
     }
-    ck_assert_str_eq(error.text, "forget_mark: there is one controller, and no Baton on each node");
+    ck_assert_str_eq(
+        error.text, "lose_fencing_token: there is one controller, and no Baton on each node");
 }
 
 TEST(clocks_of_peers_drift_no_more_than_leases_allow)

@@ -57,7 +57,7 @@ TEST(status_says_who_holds_it_and_why_it_stays)
     cli_says("mail runs on server01. server02 is ready. Nothing to do.");
     cli_says("* server01");
     cli_says("Standby");
-    cli_says("server02 -> FailingOver: server01 owns the group and is fit");
+    cli_says("server02 -> FailingOver: server01 owns the group and is healthy");
     cli_says_not("\033");
     cli_says_not("BLOCKED");
 }
@@ -113,7 +113,8 @@ TEST(without_etcd_old_news_is_told_with_its_age)
     cli_run("check mail");
     cli_ends(3);
     cli_says("has not reached etcd");
-    start_anew("server02", "at(40, cut('server02', 'store')), at(80, mend('server02', 'store'))");
+    start_anew(
+        "server02", "at(40, cut('server02', 'store')), at(80, restore_link('server02', 'store'))");
     cli_run("check mail");
     cli_ends(0);
 }
@@ -184,7 +185,7 @@ TEST(why_gives_the_guards_reason)
 {
     cli_run("why mail");
     cli_ends(0);
-    cli_says("server02 -> FailingOver: server01 owns the group and is fit");
+    cli_says("server02 -> FailingOver: server01 owns the group and is healthy");
 }
 
 TEST(history_prints_rows_and_reads_times)
@@ -712,7 +713,7 @@ static void put_odd_policy(char *file, size_t size)
         "  start = { 'true' }, stop = { 'true' },\n"
         "  status = function() return 'running' end }\n"
         "return policy {\n"
-        "  defaults = false, resources = { odd }, look_fall = 1,\n"
+        "  defaults = false, resources = { odd }, status_fall = 1,\n"
         "  probes = { smtp = probe.smtp { fall = 1, every = 1, timeout = 1 } },\n"
         "}\n",
         policy);
@@ -790,7 +791,7 @@ TEST(what_is_odd_is_said_before_a_policy_is_explored)
 {
     struct cli cli = cli_begin("policy check " NEVER_RESTS " --time 600000");
 
-    cli_until(&cli, "never-rests.lua:18: warning: remedy remedy-1: 1000 attempts");
+    cli_until(&cli, "never-rests.lua:18: warning: remediation remediation-1: 1000 attempts");
     ck_assert_int_eq(kill(cli.pid, SIGKILL), 0);
     cli_end(&cli);
     cli_ends(128 + SIGKILL);

@@ -115,7 +115,7 @@ TEST(what_it_finds_is_a_file_that_simulate_replays)
     ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
     ck_assert_ptr_nonnull(strstr(out, ".\nAs a result, two nodes serve: server01 and server02"));
     ck_assert_ptr_nonnull(
-        strstr(out, "failure.lua shows it (two-serve): baton simulate baton.xml "));
+        strstr(out, "failure.lua shows it (split-brain): baton simulate baton.xml "));
     read_file("failure.lua", text, sizeof text);
     ck_assert_ptr_nonnull(strstr(text, "-- Found by `baton explore`: two nodes serve"));
     ck_assert_int_eq(baton("simulate baton.xml failure.lua"), 1);
@@ -123,7 +123,7 @@ TEST(what_it_finds_is_a_file_that_simulate_replays)
     ck_assert_msg(strstr(said, "two nodes serve") != NULL, "%s", said);
 }
 
-TEST(the_story_comes_first_and_statistics_with_verbose)
+TEST(the_sequence_comes_first_and_statistics_with_verbose)
 {
     static char plain[65536];
 

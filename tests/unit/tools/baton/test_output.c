@@ -47,8 +47,8 @@ static size_t used;
 #define DEAD(more)                                                                                 \
     "{'name':'server01','state':'Degraded','owns_group':true,'healthy':'no','status':'unknown'"    \
     "," more ",'probes':[{'name':'smtp','status':'fail'},{'name':'imap','status':'unknown'}]}"
-#define WAITS(hold, node, more)                                                                    \
-    DOWN "'active_node':'server01','blocked':{'name':'" hold "','node':'" node                     \
+#define WAITS(blocked, node, more)                                                                 \
+    DOWN "'active_node':'server01','blocked':{'name':'" blocked "','node':'" node                  \
          "','for_ms':5000},'nodes':[" DEAD(more) "," SERVER02 "]"
 #define WITH_POSTFIX(state, postfix, more)                                                         \
     "'active_node':'a','nodes':[{'name':'a','state':'" state                                       \
@@ -118,7 +118,7 @@ static const struct {
     {DOWN "'active_node':'','nodes':[" UNSURE "," SERVER02 "]",
      {"mail is DOWN for 10 s. server02 is ready.\n"}},
 
-    {"'active_node':'','blocked':{'name':'two-serve'},'nodes':["
+    {"'active_node':'','blocked':{'name':'split-brain'},'nodes':["
      "{'name':'a','status':'running','resources':[{'name':'db','state':'running'}]},"
      "{'name':'b','status':'running','resources':[{'name':'db','state':'running'}]}]",
      {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
@@ -191,10 +191,11 @@ static const struct {
      {"failover from server01 to server02 for 1.5 s", "step 3: start postfix on server02",
       "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
       "Baton is moving it to server02. Nothing to do."}},
-    {WELL ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is fit','again_in_ms':"
-          "4000,'illegal':'the holder is not out'}]",
-     {"why it stays", "server02 -> FailingOver: server01 is fit", "checked again in 4 s",
-      "not allowed now: the holder is not out"}},
+    {WELL
+     ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is healthy','again_in_ms':"
+     "4000,'illegal':'the active node is not out'}]",
+     {"why it stays", "server02 -> FailingOver: server01 is healthy", "checked again in 4 s",
+      "not allowed now: the active node is not out"}},
     {WELL ",'moves':{'count':2,'kept_ms':240000}",
      {"2 unplanned moves within a day: a node that serves is kept for 4 min"}},
 
@@ -226,8 +227,8 @@ static const struct {
           "{'ok':true,'for_ms':1000,'there_ms':12,'back_ms':9}}",
      {"drill planned for 2026-11-24 03:00:00, in 1 min, monthly",
       "last drill done, 1 s ago: no answer for 12 ms there, 9 ms back"}},
-    {WELL ",'drill':{'last':{'ok':false,'text':'server02 was not fit'}}",
-     {"last drill FAILED", "server02 was not fit"}},
+    {WELL ",'drill':{'last':{'ok':false,'text':'server02 was not healthy'}}",
+     {"last drill FAILED", "server02 was not healthy"}},
 
     {PEERS("'told':false"), {"this is server01; the store has not answered yet"}},
     {PEERS("'stranger':true"), {"the store names an active node that is not configured here"}},

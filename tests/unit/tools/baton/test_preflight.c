@@ -25,7 +25,7 @@ static void configure_group(const char *sets, const char *elements)
         text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"sock\"/><lua directory=\"" SOURCE_DIR
         "/lua\"/><hooks directory=\"hooks\"/>\n<group name=\"mail\"><resources><address "
-        "ip=\"10.9.0.100/24\"/></resources><share path=\"%sshare\"/><marks keep=\"no\"/>"
+        "ip=\"10.9.0.100/24\"/></resources><share path=\"%sshare\"/><fencing-tokens keep=\"no\"/>"
         "<policy file=\"" SOURCE_DIR "/tests/unit/fixtures/preflight.lua\">%s</policy>%s\n"
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"><local/></node>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"

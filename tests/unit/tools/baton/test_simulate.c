@@ -289,7 +289,7 @@ TEST(json_has_the_same_verdicts_as_text)
         char line[1024];
 
         snprintf(
-            line, sizeof line, "\n  %s  %s", bool_at(verdict, "held") ? "held " : "broke",
+            line, sizeof line, "\n  %s  %s", bool_at(verdict, "passed") ? "held " : "broke",
             text_at(verdict, "text"));
         expect_in(text, line);
         expect_in(text, text_at(verdict, "why"));
@@ -387,7 +387,7 @@ TEST(of_several_the_failed_ones_are_told)
     run("baton.xml good.lua broken.lua good.lua --all");
     expect_in(out, "server01 crashes");
     write_text(
-        "other.lua", "return scenario 'x' { expect.never 'a command', expect.holder 'nobody' }\n");
+        "other.lua", "return scenario 'x' { expect.never 'a command', expect.owner 'nobody' }\n");
     run("baton.xml other.lua broken.lua");
     expect_in(out, "\n0 of 2 scenarios passed\n");
     ck_assert_msg(strncmp(said, "baton: other.lua:1: ", 20) == 0, "%s", said);

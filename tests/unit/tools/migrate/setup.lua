@@ -21,7 +21,7 @@ local function mark(name, more)
     end
     local fields = {
         name = name, title = "the mark " .. name,
-        look = there(name),
+        status = there(name),
         plan = function(node) return { (node and node.name or group.name) .. ": touch " .. path(name), "and more" } end,
         run = function(node)
             local result = sh([[echo "do $1" >>"$2/story"
@@ -40,8 +40,8 @@ local function mark(name, more)
     for key, value in pairs(more or {}) do
         fields[key] = value
     end
-    if fields.holds_until then
-        fields.look = function(node)
+    if fields.undo_until then
+        fields.status = function(node)
             return sh('test -e "$1"', path(name)).ok, name, memo_of(node)
         end
     end
@@ -66,9 +66,9 @@ local copy = step {
 
 local steps = {
     mark "one",
-    mark("two", { on = "primary", holds_until = param.passing and "last" or nil }),
+    mark("two", { on = "primary", undo_until = param.passing and "last" or nil }),
     copy,
-    step { name = "seen", title = "seen to be done", human = "Make the file seen.\nBy hand.", look = there "seen" },
+    step { name = "seen", title = "seen to be done", human = "Make the file seen.\nBy hand.", status = there "seen" },
     step { name = "told", title = "told to be done", human = "Think of it." },
     mark "bare",
     mark "last",

@@ -193,7 +193,7 @@ static void draw_passes(const struct drawing *d)
     int i;
 
     for (i = 1; i < d->n_holds; i++) {
-        const struct draw_hold *from = &d->hold[i - 1], *to = &d->hold[i];
+        const struct draw_hold *from = &d->blocked[i - 1], *to = &d->blocked[i];
         double x0 = axis_x(&d->axis, from->to_ms), x1 = axis_x(&d->axis, to->from_ms);
         int y0 = d->lane[from->node].y + LANE_ROD + 2, y1 = d->lane[to->node].y + LANE_ROD + 2;
         int middle = (y0 + y1) / 2;
@@ -392,7 +392,7 @@ void report_draw(xmlTextWriter *out, const struct story *story)
     xml_writer_close(out);
     free(d.step);
     free(d.bad);
-    free(d.hold);
+    free(d.blocked);
     free(d.flag);
 }
 

@@ -66,7 +66,7 @@ struct drawing {
     int n_steps, n_bads, n_holds, n_flags;
     struct draw_step *step;
     struct draw_bad *bad;
-    struct draw_hold *hold; /* in order of time */
+    struct draw_hold *blocked; /* in order of time */
     struct draw_flag *flag;
     int flag_rows;
 };

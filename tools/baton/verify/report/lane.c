@@ -130,15 +130,15 @@ static void take_holds(struct drawing *d)
             if (last != NULL && last->to_ms == span->from_ms) {
                 last->to_ms = span->to_ms;
             } else {
-                last = &d->hold[d->n_holds++];
+                last = &d->blocked[d->n_holds++];
                 *last = (struct draw_hold){node, span->from_ms, span->to_ms, 0};
             }
         }
     }
     for (i = 0; i < d->n_holds; i++) { /* it is told once it is recorded, a moment later */
-        d->hold[i].epoch = epoch_before(d->story, d->hold[i].node, d->hold[i].to_ms);
+        d->blocked[i].epoch = epoch_before(d->story, d->blocked[i].node, d->blocked[i].to_ms);
     }
-    qsort(d->hold, (size_t)d->n_holds, sizeof *d->hold, by_from);
+    qsort(d->blocked, (size_t)d->n_holds, sizeof *d->blocked, by_from);
 }
 
 void lane_gather(struct drawing *d)
@@ -148,7 +148,7 @@ void lane_gather(struct drawing *d)
 
     d->step = calloc((size_t)story->n_entries + 1, sizeof *d->step);
     d->bad = calloc((size_t)story->n_entries + 1, sizeof *d->bad);
-    d->hold = calloc((size_t)story->n_spans + 1, sizeof *d->hold);
+    d->blocked = calloc((size_t)story->n_spans + 1, sizeof *d->blocked);
     for (i = 0; i < story->n_entries; i++) {
         const struct run_entry *entry = &story->entry[i];
 
@@ -404,20 +404,20 @@ static void draw_rods(const struct drawing *d, int node)
     int y = d->lane[node].y, i;
 
     for (i = 0; i < d->n_holds; i++) {
-        const struct draw_hold *hold = &d->hold[i];
-        double x = axis_x(&d->axis, hold->from_ms), width = axis_x(&d->axis, hold->to_ms) - x;
+        const struct draw_hold *blocked = &d->blocked[i];
+        double x = axis_x(&d->axis, blocked->from_ms), width = axis_x(&d->axis, blocked->to_ms) - x;
         char label[48];
 
-        if (hold->node != node) {
+        if (blocked->node != node) {
             continue;
         }
-        snprintf(label, sizeof label, "baton, epoch %lld", (long long)hold->epoch);
+        snprintf(label, sizeof label, "baton, epoch %lld", (long long)blocked->epoch);
         xml_writer_open(d->out, "g");
         xml_writer_set(d->out, "class", "baton");
-        draw_bar(d, NULL, hold->from_ms, hold->to_ms, y + LANE_ROD, 4, 3);
-        draw_title(d, d->story->node[node], label, hold->from_ms, hold->to_ms);
+        draw_bar(d, NULL, blocked->from_ms, blocked->to_ms, y + LANE_ROD, 4, 3);
+        draw_title(d, d->story->node[node], label, blocked->from_ms, blocked->to_ms);
         xml_writer_close(d->out);
-        label[hold->epoch > 0 ? strlen(label) : 5] = '\0';
+        label[blocked->epoch > 0 ? strlen(label) : 5] = '\0';
         if (draw_text_px(label, 10) + 4 < width) {
             draw_text(d, "small", x + 1, y + LANE_ROD - 4, label);
         }

@@ -63,7 +63,7 @@ static json_t *span_json(const struct story *story, const struct run_span *span)
     return json_pack(
         "{s:o,s:I,s:I,s:s,s:b,s:b}", "node", story_node_json(story, span->node), "from_ms",
         (json_int_t)span->from_ms, "to_ms", (json_int_t)span->to_ms, "state",
-        fsm_state_name(span->state), "holds", span->holds, "serves", span->serves);
+        fsm_state_name(span->state), "owns_group", span->holds, "serves", span->serves);
 }
 
 static json_t *verdict_json(const struct run_verdict *verdict)
@@ -71,7 +71,7 @@ static json_t *verdict_json(const struct run_verdict *verdict)
     json_t *object = json_pack(
         "{s:o,s:s,s:b}", "line",
         verdict->expect != NULL ? json_integer(verdict->expect->line) : json_null(), "text",
-        verdict->text, "held", verdict->held);
+        verdict->text, "passed", verdict->held);
 
     set_report_text(object, "why", verdict->why);
     return object;
@@ -95,7 +95,7 @@ static json_t *figures_json(const struct run_figures *figures)
 {
     return json_pack(
         "{s:I,s:I,s:I,s:i,s:i,s:I,s:I,s:I}", "outage_ms", (json_int_t)figures->outage_ms,
-        "outage_longest_ms", (json_int_t)figures->outage_longest_ms, "two_serve_ms",
+        "outage_longest_ms", (json_int_t)figures->outage_longest_ms, "split_brain_ms",
         (json_int_t)figures->two_ms, "moves", figures->moves, "grants", figures->grants, "probes",
         (json_int_t)figures->probes, "requests", (json_int_t)figures->requests, "events",
         (json_int_t)figures->events);

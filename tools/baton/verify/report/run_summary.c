@@ -183,7 +183,7 @@ static void find_doubles(struct story *story)
 {
     struct edge *edge = calloc((size_t)story->n_spans * 2 + 1, sizeof *edge);
     int64_t since_ms = 0;
-    int i, n = 0, serving = 0;
+    int i, n = 0, running = 0;
 
     for (i = 0; i < story->n_spans; i++) {
         const struct run_span *span = &story->span[i];
@@ -195,10 +195,10 @@ static void find_doubles(struct story *story)
     }
     qsort(edge, (size_t)n, sizeof *edge, by_time);
     for (i = 0; i < n; i++) {
-        serving += edge[i].by;
-        if (serving == 2 && edge[i].by > 0) {
+        running += edge[i].by;
+        if (running == 2 && edge[i].by > 0) {
             since_ms = edge[i].at_ms;
-        } else if (serving == 1 && edge[i].by < 0) {
+        } else if (running == 1 && edge[i].by < 0) {
             add_interval(&story->doubles, &story->n_doubles, since_ms, edge[i].at_ms);
         }
     }

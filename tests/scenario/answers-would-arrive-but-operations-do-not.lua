@@ -1,0 +1,12 @@
+-- The other direction: nothing reaches the primary, which goes on serving its clients.
+return scenario "answers would arrive but orders do not" {
+    set { fence = "none" },
+    at(60,  cut("controller", "server01", { one_way = true })),
+    at(360, restore_link("controller", "server01")),
+    expect.serves("server01", { from = 10, to = 359 }),
+    expect.outage { at_most = 0 },
+    expect.never "a move",
+    expect.blocked("unconfirmed", { from = 120, to = 359 }),
+    expect.blocked("none", { from = 400, to = 500 }),
+    ends(500),
+}

@@ -1,0 +1,15 @@
+-- Nor is it one that a person confirms the dead server out.
+return scenario "a restart of batond is no yes" {
+    running { "server01" },
+    at(60, crash "server01"),
+    at(150, confirm_stopped("server01", { reason = "it is off" })),
+    at(200, kill_daemon()),
+    at(210, start_daemon()),
+    at(300, failover()),
+    expect.blocked("unconfirmed", { from = 100, to = 149 }),
+    expect.blocked("ask", { from = 155, to = 199 }),
+    expect.blocked("ask", { from = 250, to = 299 }),
+    expect.owner("nobody", { from = 155, to = 299 }),
+    expect.serves("server02", { from = 340, to = 400 }),
+    ends(400),
+}

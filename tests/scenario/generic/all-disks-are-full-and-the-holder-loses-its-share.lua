@@ -1,8 +1,0 @@
--- What is wrong on all servers alike is no reason to stay with what is wrong on one.
-return scenario "all disks are full, and the holder loses its share" {
-    set { failback = false },
-    at(30, fill_node_disk "server01", fill_node_disk "server02"),
-    at(90, lose_share "server01"),
-    expect.said "failover begins: server01 → server02",
-    ends(200),
-}

@@ -1,0 +1,7 @@
+-- The probes fail on both, but not alike: a restart is all that is left to try.
+return scenario "the active node takes no mail, and the standby is off" {
+    at(30, crash "server02"),
+    at(60, break_service "server01"),
+    expect.logged "service:postfix on server01 is down",
+    ends(150),
+}

@@ -1,7 +1,0 @@
--- The probes fail on both, but not alike: a restart is all that is left to try.
-return scenario "the holder takes no mail, and the standby is off" {
-    at(30, crash "server02"),
-    at(60, break_service "server01"),
-    expect.said "service:postfix on server01 is down",
-    ends(150),
-}

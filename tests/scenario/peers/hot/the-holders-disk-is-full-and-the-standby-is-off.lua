@@ -1,9 +1,0 @@
--- Nobody could take over, so the holder gives up nothing, and serves again as soon as there is room.
-return scenario "the holder's disk is full, and the standby is off" {
-    at(20, crash "server02"),
-    at(60, fill_node_disk "server01"),
-    at(200, recover "server01"),
-    expect.holder("server01", { from = 10, to = 250 }),
-    expect.serves("server01", { from = 10, to = 250 }),
-    ends(250),
-}

@@ -1,8 +1,0 @@
--- Nobody could record a grant. A holder that answers its clients gives up nothing that it can't take back.
-return scenario "both journals are full, and the holder is unfit for a while" {
-    at(20, fill_disk "server01", fill_disk "server02"),
-    at(25, cut("server01", "gateway")),
-    at(100, mend("server01", "gateway")),
-    expect.serves("server01", { from = 110, to = 150 }),
-    ends(150),
-}

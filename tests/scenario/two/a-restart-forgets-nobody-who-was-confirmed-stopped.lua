@@ -1,0 +1,12 @@
+-- After a pause the record does not say who is out. What a person says then is remembered.
+return scenario "a restart forgets nobody who was confirmed stopped" {
+    at(20, pause()),
+    at(25, crash "server02"),
+    at(30, crash "server01"),
+    at(50, resume()),
+    at(70, confirm_stopped("server02", { reason = "off" })),
+    at(90, kill_daemon { restart = 2 }),
+    at(120, recover "server01"),
+    expect.serves("server01", { from = 120, by = 190 }),
+    ends(200),
+}
